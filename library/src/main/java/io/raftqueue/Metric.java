@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * all metrics with a metrics library such as Micrometer. Thread-safe.
  */
 public final class Metric {
-    private static final List<Kind<NodeStatus>> OF_A_NODE = ofANode();
+    private static final List<Kind<NodeStatus>> NODE_METRICS = nodeMetrics();
 
-    private static final List<Kind<MemberStatus>> OF_A_MEMBER = List.of(
+    private static final List<Kind<MemberStatus>> MEMBER_METRICS = List.of(
             new Kind<>(
                     "raftqueue_member_reachable",
                     false,
@@ -31,7 +31,7 @@ public final class Metric {
                             + "member cannot keep up",
                     member -> member.lag() < 0 ? Double.NaN : member.lag()));
 
-    private static final List<Kind<QueueStats>> OF_A_QUEUE = List.of(
+    private static final List<Kind<QueueStats>> QUEUE_METRICS = List.of(
             queue("depth", "Ready messages: if it grows, consumers are too slow or not running", QueueStats::depth),
             queue(
                     "blocked",
@@ -113,8 +113,8 @@ public final class Metric {
          */
         Metric of(Supplier<? extends @Nullable S> source, List<String> labels) {
             return new Metric(this, labels, () -> {
-                S now = source.get();
-                return now == null ? Double.NaN : value.applyAsDouble(now);
+                S current = source.get();
+                return current == null ? Double.NaN : value.applyAsDouble(current);
             });
         }
     }
@@ -133,7 +133,7 @@ public final class Metric {
         return new Kind<>("raftqueue_" + name, false, description, value);
     }
 
-    private static List<Kind<NodeStatus>> ofANode() {
+    private static List<Kind<NodeStatus>> nodeMetrics() {
         Stream<Kind<NodeStatus>> state = Stream.of(
                 node(
                         "ready",
@@ -183,10 +183,10 @@ public final class Metric {
     /** Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
-        OF_A_NODE.forEach(kind -> all.add(kind.of(() -> status, List.of())));
-        OF_A_MEMBER.forEach(kind ->
+        NODE_METRICS.forEach(kind -> all.add(kind.of(() -> status, List.of())));
+        MEMBER_METRICS.forEach(kind ->
                 status.members().forEach(member -> all.add(kind.of(() -> member, List.of("member", member.id())))));
-        OF_A_QUEUE.forEach(kind ->
+        QUEUE_METRICS.forEach(kind ->
                 queues.forEach(queue -> all.add(kind.of(() -> queue, List.of("queue", queue.name())))));
         return all;
     }
@@ -194,12 +194,12 @@ public final class Metric {
     /** Returns the node's live metrics that have the given labels. */
     static Stream<Metric> of(RaftNode node, List<String> labels) {
         if (labels.isEmpty()) {
-            return OF_A_NODE.stream().map(kind -> kind.of(node::status, labels));
+            return NODE_METRICS.stream().map(kind -> kind.of(node::status, labels));
         }
         String name = labels.get(1);
         return labels.get(0).equals("queue")
-                ? OF_A_QUEUE.stream().map(kind -> kind.of(() -> node.queueStats(name), labels))
-                : OF_A_MEMBER.stream().map(kind -> kind.of(() -> member(node, name), labels));
+                ? QUEUE_METRICS.stream().map(kind -> kind.of(() -> node.queueStats(name), labels))
+                : MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, name), labels));
     }
 
     private static @Nullable MemberStatus member(RaftNode node, String id) {
@@ -222,10 +222,10 @@ public final class Metric {
      */
     public static <M> Runnable follow(
             RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
-        var followed = new FollowedMetrics<M>(node, register, remove);
-        node.addListener(followed);
-        followed.compare();
-        return followed::close;
+        var binding = new MetricsBinding<M>(node, register, remove);
+        node.addListener(binding);
+        binding.sync();
+        return binding::close;
     }
 
     /** Returns the metric name, such as {@code raftqueue_queue_depth}. */

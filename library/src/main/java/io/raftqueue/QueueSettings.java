@@ -41,7 +41,7 @@ public record QueueSettings(
         Duration deduplicationWindow,
         boolean paused) {
     /** Sentinel, compared by identity, that marks settings which specify only the limits. */
-    private static final Duration UNNAMED_LEASE = Duration.ofSeconds(30);
+    private static final Duration UNSPECIFIED_LEASE = Duration.ofSeconds(30);
 
     /** The settings of a new queue. */
     public static final QueueSettings DEFAULTS = new QueueSettings(0, 0, Duration.ofSeconds(30));
@@ -63,11 +63,11 @@ public record QueueSettings(
                     + ": neither may be negative; use 0 for no limit");
         }
         SetterChecks.between("maxDeliveries", 0, maxDeliveries, 1_000_000);
-        TimeText.checked("lease", lease, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);
-        TimeText.checked("retryDelay", retryDelay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
-        TimeText.checked("maxRetryDelay", maxRetryDelay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
-        TimeText.checked("delay", delay, Duration.ZERO, TimeLimits.LONGEST_DELAY);
-        TimeText.checked("timeToLive", timeToLive, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+        TimeText.checked("lease", lease, TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE);
+        TimeText.checked("retryDelay", retryDelay, Duration.ZERO, TimeLimits.MAX_DELAY);
+        TimeText.checked("maxRetryDelay", maxRetryDelay, Duration.ZERO, TimeLimits.MAX_DELAY);
+        TimeText.checked("delay", delay, Duration.ZERO, TimeLimits.MAX_DELAY);
+        TimeText.checked("timeToLive", timeToLive, Duration.ZERO, TimeLimits.MAX_DELAY);
         TimeText.checked("deduplicationWindow", deduplicationWindow, Duration.ZERO, Duration.ofDays(7));
     }
 
@@ -76,7 +76,7 @@ public record QueueSettings(
      * {@link RaftNode#configureQueue(String, QueueSettings)}, only the limits change.
      */
     public QueueSettings(long maxMessages, long maxBytes) {
-        this(maxMessages, maxBytes, UNNAMED_LEASE);
+        this(maxMessages, maxBytes, UNSPECIFIED_LEASE);
     }
 
     private QueueSettings(long maxMessages, long maxBytes, Duration lease) {
@@ -96,9 +96,9 @@ public record QueueSettings(
 
     /** Returns the result of applying these settings to a queue that has the {@code current} settings. */
     @SuppressWarnings("ReferenceEquality") // only the two-limit constructor uses the sentinel
-    QueueSettings replacing(QueueSettings now) {
-        boolean namesLimitsOnly = lease == UNNAMED_LEASE && equals(new QueueSettings(maxMessages, maxBytes));
-        return namesLimitsOnly ? now.maxMessages(maxMessages).maxBytes(maxBytes) : this;
+    QueueSettings applyTo(QueueSettings current) {
+        boolean limitsOnly = lease == UNSPECIFIED_LEASE && equals(new QueueSettings(maxMessages, maxBytes));
+        return limitsOnly ? current.maxMessages(maxMessages).maxBytes(maxBytes) : this;
     }
 
     /** Returns a copy with the given message limit. */

@@ -76,7 +76,7 @@ public interface RaftNode extends QueueProvider, AutoCloseable {
      * alone, such as {@code new QueueSettings(1000, 0)}, change only those limits. Safe to retry.
      */
     default CompletableFuture<Void> configureQueue(String name, QueueSettings settings) {
-        return configureQueue(name, settings::replacing);
+        return configureQueue(name, settings::applyTo);
     }
 
     /**

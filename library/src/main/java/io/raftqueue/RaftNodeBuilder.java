@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * consistent with that data, so the same code works for the first start and for restarts.
  */
 public final class RaftNodeBuilder {
-    private static final int LARGEST_BATCH = 64 << 20;
+    private static final int MAX_BATCH_BYTES = 64 << 20;
     private static final String DEFAULT_ID = "node01";
 
     private @Nullable String id;
     private @Nullable Path directory;
-    private @Nullable Beginning beginning;
+    private @Nullable StartupMode startupMode;
     private @Nullable String raftAddress;
     private @Nullable String bindAddress;
     private @Nullable String httpAddress;
@@ -43,7 +43,7 @@ public final class RaftNodeBuilder {
     private final List<NodeListener> listeners = new ArrayList<>();
 
     /** The startup mode, with the builder call that selected it for error messages. */
-    private record Beginning(Begin begin, String call) {
+    private record StartupMode(Begin begin, String call) {
         @Override
         public String toString() {
             return call;
@@ -92,7 +92,7 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder join(String raftAddress) {
         return begin(
-                new Begin.Join(SetterChecks.address("join", raftAddress, HostPort.Use.TO_REACH)),
+                new Begin.Join(SetterChecks.address("join", raftAddress, HostPort.Use.CONNECT)),
                 "join(" + raftAddress + ")");
     }
 
@@ -105,7 +105,7 @@ public final class RaftNodeBuilder {
     }
 
     private RaftNodeBuilder begin(Begin begin, String call) {
-        this.beginning = SetterChecks.once("the startup mode", this.beginning, new Beginning(begin, call));
+        this.startupMode = SetterChecks.once("the startup mode", this.startupMode, new StartupMode(begin, call));
         return this;
     }
 
@@ -117,7 +117,7 @@ public final class RaftNodeBuilder {
         this.raftAddress = SetterChecks.once(
                 "raftAddress",
                 this.raftAddress,
-                SetterChecks.address("raftAddress", raftAddress, HostPort.Use.TO_REACH));
+                SetterChecks.address("raftAddress", raftAddress, HostPort.Use.CONNECT));
         return this;
     }
 
@@ -127,9 +127,7 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder bindAddress(String bindAddress) {
         this.bindAddress = SetterChecks.once(
-                "bindAddress",
-                this.bindAddress,
-                SetterChecks.address("bindAddress", bindAddress, HostPort.Use.TO_LISTEN));
+                "bindAddress", this.bindAddress, SetterChecks.address("bindAddress", bindAddress, HostPort.Use.BIND));
         return this;
     }
 
@@ -141,7 +139,7 @@ public final class RaftNodeBuilder {
         this.httpAddress = SetterChecks.once(
                 "httpAddress",
                 this.httpAddress,
-                SetterChecks.address("httpAddress", httpAddress, HostPort.Use.TO_REACH));
+                SetterChecks.address("httpAddress", httpAddress, HostPort.Use.CONNECT));
         return this;
     }
 
@@ -167,7 +165,7 @@ public final class RaftNodeBuilder {
      */
     public RaftNodeBuilder maxBatchBytes(int bytes) {
         this.maxBatchBytes = SetterChecks.once(
-                "maxBatchBytes", this.maxBatchBytes, SetterChecks.between("maxBatchBytes", 1, bytes, LARGEST_BATCH));
+                "maxBatchBytes", this.maxBatchBytes, SetterChecks.between("maxBatchBytes", 1, bytes, MAX_BATCH_BYTES));
         return this;
     }
 
@@ -267,7 +265,7 @@ public final class RaftNodeBuilder {
             throw new IllegalStateException(
                     "directory is not set: set the data directory with " + ".directory(Path.of(\"data/node01\"))");
         }
-        Begin begin = beginning == null ? new Begin.Restart() : beginning.begin();
+        Begin begin = startupMode == null ? new Begin.Restart() : startupMode.begin();
         if (begin instanceof Begin.Restart && isEmpty(directory)) {
             throw new IllegalStateException("directory " + directory
                     + " is empty and no startup mode is set: call one of .standalone(), .bootstrap(), "
@@ -300,27 +298,27 @@ public final class RaftNodeBuilder {
         if (begin instanceof Begin.Restart) {
             return "";
         }
-        throw new IllegalStateException("id is not set: " + beginning
+        throw new IllegalStateException("id is not set: " + startupMode
                 + " needs the unique name of this node, .id(\"node01\"), the same at every start");
     }
 
     private String addressFor(Begin begin) {
         if (begin instanceof Begin.Members fixed) {
-            String own = null;
+            String ownAddress = null;
             for (String member : fixed.members()) {
                 if (member.startsWith(id + "=")) {
-                    own = member.substring(member.indexOf('=') + 1);
+                    ownAddress = member.substring(member.indexOf('=') + 1);
                 }
             }
-            if (own == null) {
-                throw new IllegalStateException("id " + id + " is not among " + beginning
+            if (ownAddress == null) {
+                throw new IllegalStateException("id " + id + " is not among " + startupMode
                         + ": this node must be one of the members, and the list must be the same on every " + "node");
             }
-            if (raftAddress != null && !raftAddress.equals(own)) {
-                throw new IllegalStateException("raftAddress is " + raftAddress + ", but " + beginning + " gives " + id
-                        + " the address " + own + ": remove one of the two");
+            if (raftAddress != null && !raftAddress.equals(ownAddress)) {
+                throw new IllegalStateException("raftAddress is " + raftAddress + ", but " + startupMode + " gives "
+                        + id + " the address " + ownAddress + ": remove one of the two");
             }
-            return own;
+            return ownAddress;
         }
         if (raftAddress != null) {
             return raftAddress;
@@ -331,7 +329,7 @@ public final class RaftNodeBuilder {
         if (begin instanceof Begin.Restart) {
             return "";
         }
-        throw new IllegalStateException("raftAddress is not set: " + beginning
+        throw new IllegalStateException("raftAddress is not set: " + startupMode
                 + " needs the address at which the other members reach this node, .raftAddress(\"localhost:3001\")");
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@link IllegalStateException} if it is called twice. Not thread-safe.
  */
 public final class RaftQueueClientBuilder {
-    private static final int LARGEST_BATCH = 16 << 20;
+    private static final int MAX_BATCH_BYTES = 16 << 20;
 
     private @Nullable ServerAddresses servers;
     private @Nullable Tls tls;
@@ -70,7 +70,7 @@ public final class RaftQueueClientBuilder {
         this.maxMessageBytes = SetterChecks.once(
                 "maxMessageBytes",
                 this.maxMessageBytes,
-                SetterChecks.between("maxMessageBytes", 1, bytes, LARGEST_BATCH));
+                SetterChecks.between("maxMessageBytes", 1, bytes, MAX_BATCH_BYTES));
         return this;
     }
 
@@ -93,14 +93,14 @@ public final class RaftQueueClientBuilder {
         if (tls != null && !servers.https()) {
             throw new IllegalStateException("tls is set, but the servers have http addresses: use https://");
         }
-        Supplier<@Nullable String> shown = token == null ? () -> null : token;
+        Supplier<@Nullable String> tokenSupplier = token == null ? () -> null : token;
         var client = new ConnectedClient(
                 servers.all(),
                 servers.https() ? ClientTrust.context(tls) : null,
-                shown,
+                tokenSupplier,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,
-                LARGEST_BATCH);
+                MAX_BATCH_BYTES);
         if (tracing != null) {
             client.tracing(tracing);
         }

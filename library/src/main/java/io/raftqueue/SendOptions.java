@@ -62,7 +62,7 @@ public record SendOptions(
 
     private static void check(String name, @Nullable Duration time) {
         if (time != null) {
-            TimeText.checked(name, time, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+            TimeText.checked(name, time, Duration.ZERO, TimeLimits.MAX_DELAY);
         }
     }
 

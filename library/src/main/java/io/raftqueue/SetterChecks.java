@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Argument validation for the builders. Errors state the given value and what is allowed. */
 final class SetterChecks {
-    private static final int MOST_MEMBERS = 7;
-    private static final Duration LONGEST = Duration.ofDays(365);
+    private static final int MAX_MEMBERS = 7;
+    private static final Duration MAX_DURATION = Duration.ofDays(365);
 
     private SetterChecks() {}
 
@@ -46,9 +46,9 @@ final class SetterChecks {
 
     /** Checks a list of {@code id=host:port}. */
     static List<String> members(String... members) {
-        if (members.length < 1 || members.length > MOST_MEMBERS) {
+        if (members.length < 1 || members.length > MAX_MEMBERS) {
             throw new IllegalArgumentException("members has " + members.length + " entries: a cluster has 1 to "
-                    + MOST_MEMBERS + " members, each id=host:port");
+                    + MAX_MEMBERS + " members, each id=host:port");
         }
         var checked = new ArrayList<String>();
         var seen = new HashSet<String>();
@@ -59,7 +59,7 @@ final class SetterChecks {
                         "members has \"" + member + "\": each entry must be id=host:port, such as node01=app1:3001");
             }
             String id = nodeId(member.substring(0, equals));
-            String address = address("members", member.substring(equals + 1), HostPort.Use.TO_REACH);
+            String address = address("members", member.substring(equals + 1), HostPort.Use.CONNECT);
             if (!seen.add("id " + id) || !seen.add("address " + address)) {
                 throw new IllegalArgumentException("members names \"" + member
                         + "\" whose id or address appears twice: each member needs a unique id and address");
@@ -70,16 +70,16 @@ final class SetterChecks {
     }
 
     static Duration duration(String setting, Duration value) {
-        if (value.isNegative() || value.isZero() || value.compareTo(LONGEST) > 0) {
+        if (value.isNegative() || value.isZero() || value.compareTo(MAX_DURATION) > 0) {
             throw new IllegalArgumentException(setting + " is " + TimeText.of(value)
-                    + ": it must be positive and at most " + TimeText.of(LONGEST));
+                    + ": it must be positive and at most " + TimeText.of(MAX_DURATION));
         }
         return value;
     }
 
-    static int between(String setting, int least, int value, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(setting + " is " + value + ": it must be " + least + " to " + most);
+    static int between(String setting, int min, int value, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(setting + " is " + value + ": it must be " + min + " to " + max);
         }
         return value;
     }

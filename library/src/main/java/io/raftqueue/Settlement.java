@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record Settlement(
         Kind kind, @Nullable Duration time, @Nullable String error) {
-    private static final int LONGEST_ERROR = 1_024;
+    private static final int MAX_ERROR_LENGTH = 1_024;
 
     /** What happens to the message. */
     public enum Kind {
@@ -38,10 +38,12 @@ public record Settlement(
      */
     public Settlement {
         if (time != null) {
-            TimeText.checked(kind == Kind.EXTEND ? "lease" : "delay", time, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+            TimeText.checked(kind == Kind.EXTEND ? "lease" : "delay", time, Duration.ZERO, TimeLimits.MAX_DELAY);
         }
-        if (error != null && error.length() > LONGEST_ERROR) {
-            int end = Character.isHighSurrogate(error.charAt(LONGEST_ERROR - 1)) ? LONGEST_ERROR - 1 : LONGEST_ERROR;
+        if (error != null && error.length() > MAX_ERROR_LENGTH) {
+            int end = Character.isHighSurrogate(error.charAt(MAX_ERROR_LENGTH - 1))
+                    ? MAX_ERROR_LENGTH - 1
+                    : MAX_ERROR_LENGTH;
             error = error.substring(0, end);
         }
     }

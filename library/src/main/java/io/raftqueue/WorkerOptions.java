@@ -25,14 +25,15 @@ public record WorkerOptions(
         Duration drain,
         @Nullable Executor executor,
         @Nullable Consumer<HandlerFailure> onFailure) {
-    private static final int MOST = 1_000;
+    private static final int MAX_CONCURRENCY = 1_000;
 
     /**
      * @throws IllegalArgumentException if a value is out of range
      */
     public WorkerOptions {
-        if (concurrency < 1 || concurrency > MOST) {
-            throw new IllegalArgumentException("concurrency is " + concurrency + ": it must be 1 to " + MOST);
+        if (concurrency < 1 || concurrency > MAX_CONCURRENCY) {
+            throw new IllegalArgumentException(
+                    "concurrency is " + concurrency + ": it must be 1 to " + MAX_CONCURRENCY);
         }
         if (maxRun.isNegative() || maxRun.isZero() || drain.isNegative()) {
             throw new IllegalArgumentException("maxRun is " + TimeText.of(maxRun) + " and drain is "
@@ -54,13 +55,13 @@ public record WorkerOptions(
     }
 
     /** Returns a copy with the given {@code maxRun}. */
-    public WorkerOptions maxRun(Duration longest) {
-        return new WorkerOptions(concurrency, longest, drain, executor, onFailure);
+    public WorkerOptions maxRun(Duration time) {
+        return new WorkerOptions(concurrency, time, drain, executor, onFailure);
     }
 
     /** Returns a copy with the given {@code drain} timeout. */
-    public WorkerOptions drain(Duration longest) {
-        return new WorkerOptions(concurrency, maxRun, longest, executor, onFailure);
+    public WorkerOptions drain(Duration time) {
+        return new WorkerOptions(concurrency, maxRun, time, executor, onFailure);
     }
 
     /** Returns a copy with the given executor. */

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Validation of send, worker and settlement options. */
 class DeliveryOptionsTest {
     @Test
-    void aMessageOfAGroupIsNotDelayed() {
+    void groupedMessageCannotBeDelayed() {
         SendOptions grouped = SendOptions.none().group("customer-42");
 
         assertThatThrownBy(() -> grouped.delay(Duration.ofSeconds(1)))
@@ -25,7 +25,7 @@ class DeliveryOptionsTest {
     }
 
     @Test
-    void optionsAddUp() {
+    void optionsAccumulate() {
         SendOptions all = SendOptions.none()
                 .key("order-17")
                 .group("customer-42")
@@ -39,63 +39,63 @@ class DeliveryOptionsTest {
     }
 
     @Test
-    void anErrorIsKeptUpTo1024CharactersAndNoneIsCutInHalf() {
+    void errorIsTruncatedWithoutSplittingSurrogatePairs() {
         assertThat(Settlement.nack("x".repeat(2_000)).error()).isEqualTo("x".repeat(1_024));
         assertThat(Settlement.reject("x".repeat(1_023) + "😀").error()).isEqualTo("x".repeat(1_023));
     }
 
     @Test
-    void aDelayOrATimeToLiveIsUpTo366Days() {
-        Duration longest = Duration.ofDays(366);
+    void delayAndTtlAreLimitedTo366Days() {
+        Duration max = Duration.ofDays(366);
 
-        assertThat(SendOptions.none().delay(longest).delay()).isEqualTo(longest);
-        assertThatThrownBy(() -> SendOptions.none().delay(longest.plusMillis(1)))
+        assertThat(SendOptions.none().delay(max).delay()).isEqualTo(max);
+        assertThatThrownBy(() -> SendOptions.none().delay(max.plusMillis(1)))
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> SendOptions.none().timeToLive(Duration.ofMillis(-1)))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    static Stream<Arguments> refusedTimes() {
+    static Stream<Arguments> invalidDurations() {
         Duration long400 = Duration.ofDays(400);
         Duration forever = ChronoUnit.FOREVER.getDuration();
         QueueSettings settings = QueueSettings.DEFAULTS;
         return Stream.of(
-                refused("lease is 400d: it must be 1s to 12h", () -> settings.lease(long400)),
-                refused("retryDelay is -1ms: it must be 0ms to 366d", () -> settings.retryDelay(Duration.ofMillis(-1))),
-                refused("maxRetryDelay is 400d: it must be 0ms to 366d", () -> settings.maxRetryDelay(long400)),
-                refused("delay is 400d: it must be 0ms to 366d", () -> settings.delay(long400)),
-                refused(
+                invalid("lease is 400d: it must be 1s to 12h", () -> settings.lease(long400)),
+                invalid("retryDelay is -1ms: it must be 0ms to 366d", () -> settings.retryDelay(Duration.ofMillis(-1))),
+                invalid("maxRetryDelay is 400d: it must be 0ms to 366d", () -> settings.maxRetryDelay(long400)),
+                invalid("delay is 400d: it must be 0ms to 366d", () -> settings.delay(long400)),
+                invalid(
                         "timeToLive is 106751991167300d",
                         () -> settings.timeToLive(forever.truncatedTo(ChronoUnit.DAYS))),
-                refused(
+                invalid(
                         "deduplicationWindow is 169h: it must be 0ms to 7d",
                         () -> settings.deduplicationWindow(Duration.ofHours(169))),
-                refused(
+                invalid(
                         "timeToLive is 9223372036854775807s: it must be",
                         () -> SendOptions.none().timeToLive(forever)),
-                refused("delay is 400d", () -> Settlement.nack(long400, null)),
-                refused("lease is 400d", () -> Settlement.extend(long400)),
-                refused(
+                invalid("delay is 400d", () -> Settlement.nack(long400, null)),
+                invalid("lease is 400d", () -> Settlement.extend(long400)),
+                invalid(
                         "maxRun is 0ms and drain is 20s",
                         () -> WorkerOptions.of(1).maxRun(Duration.ZERO)),
-                refused(
+                invalid(
                         "timeout is 400d: it must be positive and at most 365d",
                         () -> SetterChecks.duration("timeout", long400)));
     }
 
-    private static Arguments refused(String message, ThrowingCallable call) {
+    private static Arguments invalid(String message, ThrowingCallable call) {
         return Arguments.of(message, call);
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("refusedTimes")
-    void aRefusedTimeIsNamedAsPeopleWriteIt(String message, ThrowingCallable call) {
+    @MethodSource("invalidDurations")
+    void invalidDurationIsReportedInReadableUnits(String message, ThrowingCallable call) {
         assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class).hasMessageStartingWith(message);
     }
 
     /** Happens when a worker forwards a message with all its headers. */
     @Test
-    void whoPassesOnTheHeadersOfAGroupedMessageReadsHowToKeepItsGroup() {
+    void reservedGroupHeaderErrorNamesTheRemedy() {
         assertThatThrownBy(() -> SendOptions.none().header(":group", "customer-42"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("omit it, and set a group with group(message.group())");

@@ -24,7 +24,7 @@ class MetricTest {
 
     @Test
     @Tag("slow")
-    void queuesThatComeAndGoAreFollowed() throws Exception {
+    void registryFollowsCreatedAndDeletedQueues() throws Exception {
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("first", PayloadCodec.string()).send("a");
             Runnable removed = Metric.follow(node, this::register, registry::remove);

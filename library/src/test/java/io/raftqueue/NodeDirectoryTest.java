@@ -23,7 +23,7 @@ class NodeDirectoryTest {
     @TempDir
     Path directory;
 
-    private RaftNode started() {
+    private RaftNode startNode() {
         return RaftNode.builder().id("node07").directory(directory).standalone().start();
     }
 
@@ -39,8 +39,8 @@ class NodeDirectoryTest {
 
     @Test
     @Tag("slow")
-    void messagesOfAllStatesAreReadAsTheyAre() throws Exception {
-        try (RaftNode node = started();
+    void readsMessagesInEveryState() throws Exception {
+        try (RaftNode node = startNode();
                 RaftQueue<String> orders = node.queue("orders", String.class)) {
             orders.send("rejected");
             orders.lease().reject("bad address");
@@ -69,20 +69,20 @@ class NodeDirectoryTest {
         assertThat(contents.id()).isEqualTo("node07");
         assertThat(contents.messages()).isEqualTo(5);
         assertThat(contents.others()).isEmpty();
-        assertThatThrownBy(() -> NodeDirectory.at(directory).recover(sure -> true))
+        assertThatThrownBy(() -> NodeDirectory.at(directory).recover(ignored -> true))
                 .hasMessageContaining("node07 is the only member of its cluster: start it");
     }
 
     @Test
     @Tag("slow")
-    void ofADamagedLogItReadsWhatIsBeforeTheDamage() throws Exception {
-        try (RaftNode node = started();
+    void readsCorruptLogUpToTheCorruption() throws Exception {
+        try (RaftNode node = startNode();
                 RaftQueue<String> orders = node.queue("orders", String.class)) {
             for (int i = 0; i < 100; i++) {
                 orders.send("order " + i + " " + "x".repeat(200));
             }
         }
-        damage("order 60 ");
+        corrupt("order 60 ");
         var missing = new ArrayList<String>();
         List<Stored> found = read(missing);
 
@@ -92,7 +92,7 @@ class NodeDirectoryTest {
     }
 
     /** Corrupts this text in the log. */
-    private void damage(String text) throws IOException {
+    private void corrupt(String text) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.filter(f -> f.toString().endsWith(".seg")).toList()) {
                 int at = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).indexOf(text);
@@ -107,7 +107,7 @@ class NodeDirectoryTest {
     }
 
     @Test
-    void anyOtherDirectoryIsRefusedWithTheCure() {
+    void otherDirectoryIsRejectedWithRemedy() {
         assertThatThrownBy(() -> NodeDirectory.at(directory).contents())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("is no data directory");

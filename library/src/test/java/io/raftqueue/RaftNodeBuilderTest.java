@@ -29,7 +29,7 @@ class RaftNodeBuilderTest {
     }
 
     @TestFactory
-    List<DynamicTest> aSecondCallIsRefusedWithTheOldValue() {
+    List<DynamicTest> settingAnOptionTwiceReportsTheFirstValue() {
         Map<String, Consumer<RaftNodeBuilder>> calls = Map.ofEntries(
                 Map.entry("id|n1", b -> b.id("n1")),
                 Map.entry("directory|some", b -> b.directory(Path.of("some"))),
@@ -45,18 +45,18 @@ class RaftNodeBuilderTest {
                 Map.entry("jmx|false", b -> b.jmx(false)));
         return calls.entrySet().stream()
                 .map(call -> DynamicTest.dynamicTest(call.getKey(), () -> {
-                    String[] said = call.getKey().split("\\|");
+                    String[] parts = call.getKey().split("\\|");
                     var builder = new RaftNodeBuilder();
                     call.getValue().accept(builder);
                     assertThatThrownBy(() -> call.getValue().accept(builder))
                             .isInstanceOf(IllegalStateException.class)
-                            .hasMessageStartingWith(said[0] + " was already set to " + said[1] + ";");
+                            .hasMessageStartingWith(parts[0] + " was already set to " + parts[1] + ";");
                 }))
                 .toList();
     }
 
     @Test
-    void twoWaysToBeginAreOneTooMany() {
+    void onlyOneBootstrapModeIsAllowed() {
         assertThatThrownBy(() -> builder().standalone().bootstrap())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("the startup mode was already set to standalone(); it can be set only once, so "
@@ -64,7 +64,7 @@ class RaftNodeBuilderTest {
     }
 
     @Test
-    void anEmptyDirectoryNeedsABeginning() {
+    void emptyDirectoryRequiresBootstrapMode() {
         assertThatThrownBy(() -> builder().start())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("is empty")
@@ -72,7 +72,7 @@ class RaftNodeBuilderTest {
     }
 
     @Test
-    void aDirectoryWithDataNeedsNone() throws Exception {
+    void existingDirectoryRequiresNoBootstrapMode() throws Exception {
         Files.createFile(directory.resolve("something"));
         NodeOptions options = builder().options();
         assertThat(options.begin()).isEqualTo(new Begin.Restart());
@@ -81,7 +81,7 @@ class RaftNodeBuilderTest {
     }
 
     @Test
-    void theDirectoryMustBeSaid() {
+    void directoryIsRequired() {
         assertThatThrownBy(() -> RaftNode.builder().standalone().start())
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith("directory is not set");
@@ -99,7 +99,7 @@ class RaftNodeBuilderTest {
     }
 
     @Test
-    void othersNeedAnIdAndAnAddress() {
+    void otherModesRequireIdAndAddress() {
         assertThatThrownBy(() -> builder().id(null))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("if it comes from an environment variable");
@@ -139,7 +139,7 @@ class RaftNodeBuilderTest {
                 "::1:3001",
                 "http://a:1"
             })
-    void malformedAddressesAreRefused(String address) {
+    void malformedAddressesAreRejected(String address) {
         assertThatThrownBy(() -> builder().raftAddress(address))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("raftAddress \"" + address + "\"");
@@ -153,7 +153,7 @@ class RaftNodeBuilderTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " ", "a b", "a,b", "a=b", "a\nb"})
-    void unusableIdsAreRefused(String id) {
+    void invalidIdsAreRejected(String id) {
         assertThatThrownBy(() -> builder().id(id))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("id \"" + id + "\" is not usable");
@@ -164,7 +164,7 @@ class RaftNodeBuilderTest {
      * directory.
      */
     @Test
-    void halfACharacterIsInNoId() {
+    void idWithUnpairedSurrogateIsRejected() {
         assertThatThrownBy(() -> builder().id("node\ud83d")).isInstanceOf(IllegalArgumentException.class);
         assertThatCode(() -> builder().id("node\ud83d\ude00")).doesNotThrowAnyException();
     }
@@ -182,7 +182,7 @@ class RaftNodeBuilderTest {
     /** Existing directories and clusters have such ids. */
     @ParameterizedTest
     @ValueSource(strings = {"node01", "app@host:1", "lager-süd", "a/b"})
-    void idsThatWereUsableStayUsable(String id) {
+    void idsOfEarlierReleasesStayValid(String id) {
         assertThatCode(() -> builder().id(id)).doesNotThrowAnyException();
     }
 

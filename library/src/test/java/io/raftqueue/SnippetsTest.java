@@ -20,7 +20,7 @@ class SnippetsTest {
     record Order(String id, int cents) {}
 
     @Test
-    void whatWasSentIsThereAfterARestartByTheSameProgram() throws Exception {
+    void messagesSurviveRestarts() throws Exception {
         for (int run = 0; run < 3; run++) {
             try (RaftQueue<String> queue = RaftQueue.builder(PayloadCodec.string())
                     .directory(data)
@@ -65,7 +65,7 @@ class SnippetsTest {
     }
 
     @Test
-    void aQueueOfItsOwnLeadsToItsNode() {
+    void queueBuilderExposesItsNode() {
         RaftNode node;
         try (RaftQueue<Order> orders =
                 RaftQueue.builder(Order.class).directory(data).standalone().start()) {

@@ -11,7 +11,7 @@ import io.raftqueue.Worker;
  */
 public final class Instance {
     private static final String NODES = "localhost:3000,localhost:3002,localhost:3004";
-    private static final int AT_A_TIME = 4;
+    private static final int CONCURRENCY = 4;
 
     /** The payload, stored as JSON. */
     record Order(String id, int cents) {}
@@ -25,7 +25,7 @@ public final class Instance {
                         .queue("shop")
                         .open();
                 Worker worker =
-                        orders.subscribe(AT_A_TIME, order -> System.out.println("shipped " + order.payload()))) {
+                        orders.subscribe(CONCURRENCY, order -> System.out.println("shipped " + order.payload()))) {
             System.out.println("took order " + orders.send(new Order("A-1", 990)));
             worker.join(); // until SIGTERM or Ctrl-C, after which running handlers finish
         }

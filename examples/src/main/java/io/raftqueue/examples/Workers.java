@@ -16,7 +16,7 @@ import java.nio.file.StandardOpenOption;
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Workers [DIRECTORY]</pre>
  */
 public final class Workers {
-    private static final int AT_A_TIME = 8;
+    private static final int CONCURRENCY = 8;
 
     private final Path shipped;
 
@@ -32,7 +32,7 @@ public final class Workers {
                         .directory(directory.resolve("queue"))
                         .standalone()
                         .start();
-                Worker worker = orders.subscribe(AT_A_TIME, workers::ship)) {
+                Worker worker = orders.subscribe(CONCURRENCY, workers::ship)) {
             worker.join(); // until SIGTERM or Ctrl-C, after which running handlers finish
         }
     }

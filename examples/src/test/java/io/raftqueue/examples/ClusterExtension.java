@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * {@link TestCluster} parameter share one three-node cluster. JUnit closes it after the last test.
  */
 final class ClusterExtension implements ParameterResolver {
-    private static final Namespace OWN = Namespace.create(ClusterExtension.class);
+    private static final Namespace NAMESPACE = Namespace.create(ClusterExtension.class);
 
     @Override
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext test) {
@@ -20,9 +20,10 @@ final class ClusterExtension implements ParameterResolver {
 
     @Override
     public TestCluster resolveParameter(ParameterContext parameter, ExtensionContext test) {
-        ExtensionContext ofClass =
+        ExtensionContext classContext =
                 test.getTestMethod().isPresent() ? test.getParent().orElse(test) : test;
-        return ofClass.getStore(OWN)
+        return classContext
+                .getStore(NAMESPACE)
                 .computeIfAbsent(TestCluster.class, none -> TestCluster.start(3), TestCluster.class);
     }
 }

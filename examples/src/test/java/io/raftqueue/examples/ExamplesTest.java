@@ -37,7 +37,7 @@ class ExamplesTest {
     @TempDir
     Path directory;
 
-    private static String printedBy(Program program) throws Exception {
+    private static String outputOf(Program program) throws Exception {
         PrintStream out = System.out;
         var printed = new ByteArrayOutputStream();
         System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
@@ -53,15 +53,15 @@ class ExamplesTest {
     void messagesSurviveARerun() throws Exception {
         String[] args = {directory.resolve("orders").toString()};
 
-        assertThat(printedBy(() -> OneNode.main(args)))
+        assertThat(outputOf(() -> OneNode.main(args)))
                 .contains("left by earlier runs: 0", "took Order[id=A-1, cents=990]", "left for the next run: 1");
-        assertThat(printedBy(() -> OneNode.main(args)))
+        assertThat(outputOf(() -> OneNode.main(args)))
                 .contains("left by earlier runs: 1", "took Order[id=A-2, cents=1290]", "left for the next run: 2");
     }
 
     @Test
     void threeEqualNodesShareOneQueue() throws Exception {
-        assertThat(printedBy(() -> ThreeNodes.run(directory)))
+        assertThat(outputOf(() -> ThreeNodes.run(directory)))
                 .contains(
                         "node03 took: hello from node01",
                         "node01 took: hello from node02",
@@ -71,10 +71,10 @@ class ExamplesTest {
 
     /** Redirects the output, because Surefire uses this JVM's standard streams to talk to Maven. */
     private Process workers() throws IOException {
-        return started(Workers.class, directory.toString());
+        return startProcess(Workers.class, directory.toString());
     }
 
-    private Process started(Class<?> program, String argument) throws IOException {
+    private Process startProcess(Class<?> program, String argument) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -97,7 +97,7 @@ class ExamplesTest {
     }
 
     @Test
-    void workersThatAreToldToStopLeaveNoOrderHalfDone() throws Exception {
+    void gracefulShutdownFinishesRunningHandlers() throws Exception {
         List<String> orders = sendOrders();
         Process workers = workers();
         try {
@@ -117,7 +117,7 @@ class ExamplesTest {
 
     @Test
     @Tag("slow")
-    void workersThatAreKilledLoseNoOrder() throws Exception {
+    void killedWorkersLoseNoOrder() throws Exception {
         List<String> orders = sendOrders();
         for (int i = 0; i < 2; i++) {
             int before = shipped().size();
@@ -141,11 +141,11 @@ class ExamplesTest {
 
     @Test
     @Tag("slow")
-    void instancesThatAreNoNodesShareTheWork() throws Exception {
+    void clientInstanceSendsAndShipsOrders() throws Exception {
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
-            Process instance = started(Instance.class, http.address());
+            Process instance = startProcess(Instance.class, http.address());
             try {
                 await().atMost(Duration.ofSeconds(60))
                         .untilAsserted(() -> assertThat(directory.resolve("printed"))
@@ -172,7 +172,7 @@ class ExamplesTest {
     }
 
     @Test
-    void whatCrashesBetweenDatabaseAndQueueIsSaidOnce() throws Exception {
+    void outboxDeduplicatesAfterFailedCommits() throws Exception {
         try (Connection shop = DriverManager.getConnection("jdbc:h2:mem:shop");
                 RaftQueue<String> mails = queue()) {
             Outbox.createTables(shop);
@@ -206,7 +206,7 @@ class ExamplesTest {
 
             // A queue's MBean is registered shortly after its first message.
             await().untilAsserted(() -> assertThat(
-                            printedBy(() -> JmxClient.print(ManagementFactory.getPlatformMBeanServer())))
+                            outputOf(() -> JmxClient.print(ManagementFactory.getPlatformMBeanServer())))
                     .contains("io.raftqueue:type=Node,node=" + node.id(), "Summary = ", "name=orders", "Depth = 1"));
         }
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Shows how to test a program that uses a queue. */
 @ExtendWith(ClusterExtension.class)
 class ShippingTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Set<String> shipped = ConcurrentHashMap.newKeySet();
 
@@ -28,19 +28,19 @@ class ShippingTest {
         try (RaftQueue<String> orders = orders(cluster.node(1))) {
             orders.subscribe(4, order -> shipped.add(order.payload()));
             orders(cluster.node(2)).send("A-1");
-            cluster.awaitHandled(PATIENCE);
+            cluster.awaitHandled(TIMEOUT);
         }
         assertThat(shipped).containsExactly("A-1");
     }
 
     @Test
-    void anOrderIsShippedThoughTheLeaderDies(TestCluster cluster) throws Exception {
+    void orderIsShippedAfterLeaderFailover(TestCluster cluster) throws Exception {
         int leader = cluster.leader();
         try (RaftQueue<String> orders = orders(cluster.node(leader % 3 + 1))) {
             orders(cluster.node(leader)).send("A-2");
             cluster.kill(leader);
             orders.subscribe(4, order -> shipped.add(order.payload()));
-            cluster.awaitHandled(PATIENCE);
+            cluster.awaitHandled(TIMEOUT);
         } finally {
             cluster.restart(leader);
         }

@@ -22,7 +22,7 @@ final class JsonWriters {
     private final ObjectMapper mapper;
     private final JavaType type;
     private final Reader reader;
-    private final Map<Class<?>, ObjectWriter> chosen = new ConcurrentHashMap<>();
+    private final Map<Class<?>, ObjectWriter> writersByClass = new ConcurrentHashMap<>();
 
     JsonWriters(ObjectMapper mapper, JavaType type, Reader reader) {
         this.mapper = mapper;
@@ -31,53 +31,53 @@ final class JsonWriters {
     }
 
     byte[] write(Object value) throws IOException {
-        ObjectWriter writer = chosen.get(value.getClass());
+        ObjectWriter writer = writersByClass.get(value.getClass());
         if (writer == null) {
             writer = choose(value);
-            chosen.put(value.getClass(), writer);
+            writersByClass.put(value.getClass(), writer);
         }
         return writer.writeValueAsBytes(value);
     }
 
     private ObjectWriter choose(Object value) throws IOException {
-        Class<?> real = value.getClass();
-        ObjectWriter asDeclared = mapper.writerFor(type);
-        if (writesAll(real)) {
-            Trial trial = trial(asDeclared, value);
+        Class<?> runtimeClass = value.getClass();
+        ObjectWriter declaredWriter = mapper.writerFor(type);
+        if (writesAll(runtimeClass)) {
+            Trial trial = trial(declaredWriter, value);
             if (trial.written() && trial.problem() != null) {
-                warnUnreadable(real, trial.problem());
+                warnUnreadable(runtimeClass, trial.problem());
             }
-            return asDeclared;
+            return declaredWriter;
         }
-        ObjectWriter whole = mapper.writer();
-        Trial ofWhole = trial(whole, value);
-        if (ofWhole.problem() == null) {
-            return whole;
+        ObjectWriter runtimeWriter = mapper.writer();
+        Trial runtimeTrial = trial(runtimeWriter, value);
+        if (runtimeTrial.problem() == null) {
+            return runtimeWriter;
         }
         // A mapper may reject unknown properties, or fail on one that the declared type does not have.
-        if (!ofWhole.written() || trial(asDeclared, value).problem() == null) {
+        if (!runtimeTrial.written() || trial(declaredWriter, value).problem() == null) {
             LOG.warn(
                     "payloads of {} are sent with the properties of {} only: {}",
-                    real.getName(),
+                    runtimeClass.getName(),
                     type.toCanonical(),
-                    ofWhole.problem());
-            return asDeclared;
+                    runtimeTrial.problem());
+            return declaredWriter;
         }
-        warnUnreadable(real, ofWhole.problem());
-        return whole;
+        warnUnreadable(runtimeClass, runtimeTrial.problem());
+        return runtimeWriter;
     }
 
-    private void warnUnreadable(Class<?> real, @Nullable String problem) {
+    private void warnUnreadable(Class<?> runtimeClass, @Nullable String problem) {
         LOG.warn(
                 "payloads of {} are sent, but a queue of {} cannot read them back: {}",
-                real.getName(),
+                runtimeClass.getName(),
                 type.toCanonical(),
                 problem);
     }
 
     /** Whether a writer for the declared type writes all properties of this class. */
-    private boolean writesAll(Class<?> real) throws IOException {
-        return type.hasRawClass(real)
+    private boolean writesAll(Class<?> runtimeClass) throws IOException {
+        return type.hasRawClass(runtimeClass)
                 || type.isJavaLangObject()
                 || type.isContainerType()
                 || type.isReferenceType()

@@ -38,8 +38,8 @@ public final class HttpAdapter implements AutoCloseable {
     }
 
     /** Returns the number of requests in flight. Visible for testing. */
-    int underWay() {
-        return server.underWay();
+    int inFlightCount() {
+        return server.inFlightCount();
     }
 
     /**

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * {@link IllegalStateException} when it is called twice. Not thread-safe.
  */
 public final class HttpAdapterBuilder {
-    private static final String NEEDED = "io.undertow.Undertow";
-    private static final int LARGEST_BODY = 64 << 20;
+    private static final String UNDERTOW_CLASS = "io.undertow.Undertow";
+    private static final int MAX_BODY_BYTES = 64 << 20;
 
     private final RaftNode node;
     private @Nullable String address;
@@ -34,7 +34,7 @@ public final class HttpAdapterBuilder {
     private @Nullable Tls tls;
 
     /** Whether {@link #tls} was called, possibly with null. */
-    private @Nullable Boolean ownTls;
+    private @Nullable Boolean tlsOverridden;
 
     private UnaryOperator<Limits> tuning = UnaryOperator.identity();
 
@@ -47,8 +47,8 @@ public final class HttpAdapterBuilder {
      * interfaces, and port 0 any free port.
      */
     public HttpAdapterBuilder address(String address) {
-        HostPort.parse("address", address, HostPort.Use.TO_LISTEN_ANYWHERE);
-        this.address = once("address", this.address, address);
+        HostPort.parse("address", address, HostPort.Use.BIND_ANY_PORT);
+        this.address = setOnce("address", this.address, address);
         return this;
     }
 
@@ -57,10 +57,10 @@ public final class HttpAdapterBuilder {
      * with 413.
      */
     public HttpAdapterBuilder bodyLimit(int bytes) {
-        if (bytes < 1 || bytes > LARGEST_BODY) {
-            throw new IllegalArgumentException("bodyLimit is " + bytes + ": it must be 1 to " + LARGEST_BODY);
+        if (bytes < 1 || bytes > MAX_BODY_BYTES) {
+            throw new IllegalArgumentException("bodyLimit is " + bytes + ": it must be 1 to " + MAX_BODY_BYTES);
         }
-        this.bodyLimit = once("bodyLimit", this.bodyLimit, bytes);
+        this.bodyLimit = setOnce("bodyLimit", this.bodyLimit, bytes);
         return this;
     }
 
@@ -71,7 +71,7 @@ public final class HttpAdapterBuilder {
      * @param insecure true to let anyone who can reach the address send, receive, and change the membership
      */
     public HttpAdapterBuilder insecure(boolean insecure) {
-        this.insecure = once("insecure", this.insecure, insecure);
+        this.insecure = setOnce("insecure", this.insecure, insecure);
         return this;
     }
 
@@ -85,7 +85,7 @@ public final class HttpAdapterBuilder {
      *     terminates TLS
      */
     public HttpAdapterBuilder tls(@Nullable Tls tls) {
-        this.ownTls = once("tls", this.ownTls, true);
+        this.tlsOverridden = setOnce("tls", this.tlsOverridden, true);
         this.tls = tls;
         return this;
     }
@@ -106,7 +106,7 @@ public final class HttpAdapterBuilder {
      * contents stay in effect. {@link #start()} throws IllegalArgumentException if the file is invalid.
      */
     public HttpAdapterBuilder access(Path file) {
-        this.access = once("access", this.access, file);
+        this.access = setOnce("access", this.access, file);
         return this;
     }
 
@@ -122,7 +122,7 @@ public final class HttpAdapterBuilder {
                         "name \"" + host + "\" is not a host name: use one such as queue1.internal, without a port");
             }
         }
-        this.names = once("names", this.names, Set.of(hosts));
+        this.names = setOnce("names", this.names, Set.of(hosts));
         return this;
     }
 
@@ -132,7 +132,7 @@ public final class HttpAdapterBuilder {
         return this;
     }
 
-    private static <V> V once(String setting, @Nullable V old, V value) {
+    private static <V> V setOnce(String setting, @Nullable V old, V value) {
         if (old != null) {
             throw new IllegalStateException(setting + " was already set to " + old + "; it is set once, so " + value
                     + " is refused: remove one of the two calls");
@@ -158,12 +158,13 @@ public final class HttpAdapterBuilder {
      *     because it is in use
      */
     public HttpAdapter start() {
-        HostPort listen = HostPort.parse(
-                "address", address == null ? "localhost:3000" : address, HostPort.Use.TO_LISTEN_ANYWHERE);
+        HostPort listen =
+                HostPort.parse("address", address == null ? "localhost:3000" : address, HostPort.Use.BIND_ANY_PORT);
         InetSocketAddress socketAddress = resolve(listen);
-        NodeTls members = NodeInternals.of(node).tls();
-        boolean encrypted = ownTls == null ? members != null : tls != null;
-        boolean prefers = ownTls == null ? members != null && members.prefers() : tls != null && tls.prefers();
+        NodeTls nodeTls = NodeInternals.of(node).tls();
+        boolean encrypted = tlsOverridden == null ? nodeTls != null : tls != null;
+        boolean prefers =
+                tlsOverridden == null ? nodeTls != null && nodeTls.allowsPlaintext() : tls != null && tls.prefers();
         if (!socketAddress.getAddress().isLoopbackAddress()
                 && !Boolean.TRUE.equals(insecure)
                 && !(encrypted && access != null && !prefers)) {
@@ -179,23 +180,23 @@ public final class HttpAdapterBuilder {
                     + " (the launcher's -insecure)");
         }
         try {
-            Class.forName(NEEDED, false, HttpAdapterBuilder.class.getClassLoader());
+            Class.forName(UNDERTOW_CLASS, false, HttpAdapterBuilder.class.getClassLoader());
         } catch (ClassNotFoundException e) {
             throw new IllegalStateException("HttpAdapter needs io.undertow:undertow-core on the class path", e);
         }
         CurrentAccess clients = access == null ? null : new CurrentAccess(access);
-        NodeTls own = tls == null ? null : NodeTls.ofServer(tls);
-        if (clients != null && members != null) {
-            members.lockOut(clients::refuses);
+        NodeTls serverTls = tls == null ? null : NodeTls.ofServer(tls);
+        if (clients != null && nodeTls != null) {
+            nodeTls.lockOut(clients::refuses);
         }
-        Limits limits = Limits.usual(bodyLimit == null ? Limits.DEFAULT_BODY_BYTES : bodyLimit);
+        Limits limits = Limits.defaults(bodyLimit == null ? Limits.DEFAULT_BODY_BYTES : bodyLimit);
         return new HttpAdapter(UndertowServer.start(
                 node,
                 listen,
                 socketAddress,
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
-                new AccessControl(clients, ownTls == null ? members : own, own != null),
+                new AccessControl(clients, tlsOverridden == null ? nodeTls : serverTls, serverTls != null),
                 List.of(new RestApi(node))));
     }
 }

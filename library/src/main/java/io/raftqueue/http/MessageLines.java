@@ -31,21 +31,27 @@ public final class MessageLines {
     public void write(NodeDirectory.Stored stored) throws IOException {
         MessageStatus<byte[]> status = stored.status();
         Message<byte[]> message = status.message();
-        var more = new StringBuilder();
+        var extraFields = new StringBuilder();
         if (status.state() == MessageState.DELAYED && stored.remaining() != null) {
-            more.append(",\"delay\":\"").append(stored.remaining().toMillis()).append("ms\"");
+            extraFields
+                    .append(",\"delay\":\"")
+                    .append(stored.remaining().toMillis())
+                    .append("ms\"");
         }
         if (stored.timeToLive() != null) {
-            more.append(",\"ttl\":\"").append(stored.timeToLive().toMillis()).append("ms\"");
+            extraFields
+                    .append(",\"ttl\":\"")
+                    .append(stored.timeToLive().toMillis())
+                    .append("ms\"");
         }
         if (status.deliveryCount() > 0) {
-            more.append(",\"deliveryCount\":").append(status.deliveryCount());
+            extraFields.append(",\"deliveryCount\":").append(status.deliveryCount());
         }
         if (status.reason() != null) {
-            more.append(",\"reason\":\"").append(lower(status.reason())).append('"');
+            extraFields.append(",\"reason\":\"").append(lower(status.reason())).append('"');
         }
         if (status.error() != null) {
-            Json.quote(more.append(",\"error\":"), status.error());
+            Json.quote(extraFields.append(",\"error\":"), status.error());
         }
         var line = new ResponseBuffer(bytes -> {});
         line.write("{\"queue\":" + Json.quote(stored.queue()) + ",\"state\":\"" + lower(status.state()) + "\",");
@@ -58,10 +64,10 @@ public final class MessageLines {
                         message.headers(),
                         message.sentAt(),
                         message.key()),
-                more.toString());
+                extraFields.toString());
         line.write('\n');
-        for (byte[] piece : line.pieces()) {
-            out.write(piece);
+        for (byte[] chunk : line.chunks()) {
+            out.write(chunk);
         }
     }
 

@@ -48,9 +48,9 @@ final class DescribedBean extends StandardEmitterMBean {
         for (int i = 0; arguments != null && i < arguments.length; i++) {
             if (arguments[i] == null || (arguments[i] instanceof String text && text.isBlank())) {
                 Parameter missing = method(operation, arguments.length).getParameters()[i];
-                String what = text(missing);
+                String description = text(missing);
                 throw new IllegalArgumentException(missing.getName() + " is missing: it is "
-                        + what.substring(0, 1).toLowerCase(Locale.ROOT) + what.substring(1));
+                        + description.substring(0, 1).toLowerCase(Locale.ROOT) + description.substring(1));
             }
         }
         return super.invoke(operation, arguments, types);

@@ -41,7 +41,7 @@ public record MessageRow(
         String headers,
         int bytes,
         String payload) {
-    private static final int LONGEST = 1_000;
+    private static final int MAX_PAYLOAD_CHARS = 1_000;
     /** The header that stores the group. */
     private static final String GROUP = ":group";
 
@@ -97,23 +97,23 @@ public record MessageRow(
                 orEmpty(group),
                 headers.toString(),
                 message.payload().length,
-                shown(message.payload()));
+                preview(message.payload()));
     }
 
     private static String orEmpty(@Nullable String text) {
         return text == null ? "" : text;
     }
 
-    private static String shown(byte[] payload) {
+    private static String preview(byte[] payload) {
         String text;
         try {
             text = StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(payload))
                     .toString();
-        } catch (CharacterCodingException noText) {
+        } catch (CharacterCodingException notUtf8) {
             text = Base64.getEncoder().encodeToString(payload);
         }
-        return text.length() <= LONGEST ? text : text.substring(0, LONGEST) + "…";
+        return text.length() <= MAX_PAYLOAD_CHARS ? text : text.substring(0, MAX_PAYLOAD_CHARS) + "…";
     }
 }

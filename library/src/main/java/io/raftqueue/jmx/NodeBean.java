@@ -22,12 +22,12 @@ record NodeBean(RaftNode node) implements NodeMXBean {
         return text == null ? "" : text;
     }
 
-    private double figure(NodeFigure figure) {
-        return status().figures().getOrDefault(figure.key(), Double.NaN);
+    private double stat(NodeFigure stat) {
+        return status().figures().getOrDefault(stat.key(), Double.NaN);
     }
 
-    private long whole(NodeFigure figure) {
-        return status().figures().getOrDefault(figure.key(), -1.0).longValue();
+    private long longStat(NodeFigure stat) {
+        return status().figures().getOrDefault(stat.key(), -1.0).longValue();
     }
 
     @Override
@@ -117,77 +117,77 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     @Override
     public double getCommitP50Millis() {
-        return figure(NodeFigure.COMMIT_P50_MILLIS);
+        return stat(NodeFigure.COMMIT_P50_MILLIS);
     }
 
     @Override
     public double getCommitP99Millis() {
-        return figure(NodeFigure.COMMIT_P99_MILLIS);
+        return stat(NodeFigure.COMMIT_P99_MILLIS);
     }
 
     @Override
     public double getFsyncP50Millis() {
-        return figure(NodeFigure.FSYNC_P50_MILLIS);
+        return stat(NodeFigure.FSYNC_P50_MILLIS);
     }
 
     @Override
     public double getFsyncP99Millis() {
-        return figure(NodeFigure.FSYNC_P99_MILLIS);
+        return stat(NodeFigure.FSYNC_P99_MILLIS);
     }
 
     @Override
     public long getFsyncRunningMillis() {
-        return whole(NodeFigure.FSYNC_RUNNING_MILLIS);
+        return longStat(NodeFigure.FSYNC_RUNNING_MILLIS);
     }
 
     @Override
     public long getStatusAgeMillis() {
-        return whole(NodeFigure.STATUS_AGE_MILLIS);
+        return longStat(NodeFigure.STATUS_AGE_MILLIS);
     }
 
     @Override
     public long getVoters() {
-        return whole(NodeFigure.VOTERS);
+        return longStat(NodeFigure.VOTERS);
     }
 
     @Override
     public long getVotersReachable() {
-        return whole(NodeFigure.VOTERS_REACHABLE);
+        return longStat(NodeFigure.VOTERS_REACHABLE);
     }
 
     @Override
     public long getTransfers() {
-        return whole(NodeFigure.TRANSFERS);
+        return longStat(NodeFigure.TRANSFERS);
     }
 
     @Override
     public long getTransferBytes() {
-        return whole(NodeFigure.TRANSFER_BYTES);
+        return longStat(NodeFigure.TRANSFER_BYTES);
     }
 
     @Override
     public long getLogBytes() {
-        return whole(NodeFigure.LOG_BYTES);
+        return longStat(NodeFigure.LOG_BYTES);
     }
 
     @Override
     public long getLogEntries() {
-        return whole(NodeFigure.LOG_ENTRIES);
+        return longStat(NodeFigure.LOG_ENTRIES);
     }
 
     @Override
     public long getSnapshotIndex() {
-        return whole(NodeFigure.SNAPSHOT_INDEX);
+        return longStat(NodeFigure.SNAPSHOT_INDEX);
     }
 
     @Override
     public long getDiskFreeBytes() {
-        return whole(NodeFigure.DISK_FREE_BYTES);
+        return longStat(NodeFigure.DISK_FREE_BYTES);
     }
 
     @Override
     public long getDiskWatermarkBytes() {
-        return whole(NodeFigure.DISK_WATERMARK_BYTES);
+        return longStat(NodeFigure.DISK_WATERMARK_BYTES);
     }
 
     @Override
@@ -197,17 +197,17 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     @Override
     public long getPendingRequests() {
-        return whole(NodeFigure.PENDING_REQUESTS);
+        return longStat(NodeFigure.PENDING_REQUESTS);
     }
 
     @Override
     public long getCertificateDaysLeft() {
-        return whole(NodeFigure.CERTIFICATE_DAYS_LEFT);
+        return longStat(NodeFigure.CERTIFICATE_DAYS_LEFT);
     }
 
     @Override
     public long getPlainConnections() {
-        return whole(NodeFigure.PLAIN_CONNECTIONS);
+        return longStat(NodeFigure.PLAIN_CONNECTIONS);
     }
 
     @Override

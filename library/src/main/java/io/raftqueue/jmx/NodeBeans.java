@@ -24,19 +24,19 @@ import org.slf4j.LoggerFactory;
 public final class NodeBeans implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBeans.class);
 
-    private static final long SOON_MILLIS = 200;
+    private static final long SYNC_DELAY_MILLIS = 200;
 
     private final RaftNode node;
     private final Registry registry = new Registry();
-    private final Events events;
+    private final NodeNotifications events;
     /** Registers the queue beans and samples their rates. */
-    private final ScheduledExecutorService thread;
+    private final ScheduledExecutorService scheduler;
 
     /** Whether a sync of the beans with the queues is scheduled. */
-    private final AtomicBoolean asked = new AtomicBoolean();
+    private final AtomicBoolean syncScheduled = new AtomicBoolean();
 
     @GuardedBy("this")
-    private final Map<String, Shown> queues = new HashMap<>();
+    private final Map<String, Registration> queues = new HashMap<>();
 
     @GuardedBy("this")
     private @Nullable ObjectName name;
@@ -45,12 +45,12 @@ public final class NodeBeans implements AutoCloseable {
     private boolean closed;
 
     /** A registered queue bean and its name. */
-    private record Shown(ObjectName name, QueueBean bean, Announcer announcer) {}
+    private record Registration(ObjectName name, QueueBean bean, NotificationSender sender) {}
 
     private NodeBeans(RaftNode node) {
         this.node = node;
-        this.events = new Events(node.id(), this::queuesChanged, this::queueFull);
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
+        this.events = new NodeNotifications(node.id(), this::queuesChanged, this::queueFull);
+        this.scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
             var thread = new Thread(task, "raftqueue-jmx-" + node.id());
             thread.setDaemon(true);
             return thread;
@@ -65,19 +65,19 @@ public final class NodeBeans implements AutoCloseable {
     }
 
     private synchronized void open() {
-        var bean = new DescribedBean(new NodeBean(node), NodeMXBean.class, events.announcer);
+        var bean = new DescribedBean(new NodeBean(node), NodeMXBean.class, events.sender);
         name = registry.register(bean, "io.raftqueue:type=Node,node=" + Registry.value(node.id()));
         if (name != null) {
-            events.announcer.comeFrom(name);
+            events.sender.setSource(name);
         }
         node.addListener(events);
-        followQueues();
-        var unused = thread.scheduleWithFixedDelay(this::count, 1, 1, TimeUnit.SECONDS);
+        syncQueues();
+        var unused = scheduler.scheduleWithFixedDelay(this::sampleRates, 1, 1, TimeUnit.SECONDS);
     }
 
-    private synchronized void count() {
+    private synchronized void sampleRates() {
         try {
-            queues.values().forEach(shown -> shown.bean().count());
+            queues.values().forEach(registration -> registration.bean().sampleRates());
         } catch (RuntimeException
                 | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
             LOG.warn("could not sample the queue rates; retrying in a second", e);
@@ -86,50 +86,50 @@ public final class NodeBeans implements AutoCloseable {
 
     /** Debounces the sync to a few times a second, so that short-lived queues are never registered. */
     private synchronized void queuesChanged() {
-        if (!closed && asked.compareAndSet(false, true)) {
-            var unused = thread.schedule(this::followQueues, SOON_MILLIS, TimeUnit.MILLISECONDS);
+        if (!closed && syncScheduled.compareAndSet(false, true)) {
+            var unused = scheduler.schedule(this::syncQueues, SYNC_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private synchronized void followQueues() {
-        asked.set(false); // clear first, because the code below may miss later changes
+    private synchronized void syncQueues() {
+        syncScheduled.set(false); // clear first, because the code below may miss later changes
         if (closed || name == null) {
             return;
         }
-        Set<String> there = node.queues().stream().map(QueueStats::name).collect(Collectors.toSet());
-        queues.forEach((queue, shown) -> {
-            if (!there.contains(queue)) {
-                registry.unregister(shown.name());
+        Set<String> existing = node.queues().stream().map(QueueStats::name).collect(Collectors.toSet());
+        queues.forEach((queue, registration) -> {
+            if (!existing.contains(queue)) {
+                registry.unregister(registration.name());
             }
         });
-        queues.keySet().retainAll(there);
-        for (String queue : there) {
+        queues.keySet().retainAll(existing);
+        for (String queue : existing) {
             if (!queues.containsKey(queue)) {
-                show(queue, queueName(name, queue));
+                registerQueue(queue, queueName(name, queue));
             }
         }
     }
 
     @GuardedBy("this")
-    private void show(String queue, String beanName) {
-        var announcer = new Announcer(
-                queue, Announcer.info("queue.full", "A send was rejected because the queue is at its limit"));
+    private void registerQueue(String queue, String beanName) {
+        var sender = new NotificationSender(
+                queue, NotificationSender.info("queue.full", "A send was rejected because the queue is at its limit"));
         var bean = new QueueBean(node, queue);
-        ObjectName registered = registry.register(new DescribedBean(bean, QueueMXBean.class, announcer), beanName);
+        ObjectName registered = registry.register(new DescribedBean(bean, QueueMXBean.class, sender), beanName);
         if (registered != null) {
-            announcer.comeFrom(registered);
-            bean.count();
-            queues.put(queue, new Shown(registered, bean, announcer));
+            sender.setSource(registered);
+            bean.sampleRates();
+            queues.put(queue, new Registration(registered, bean, sender));
         }
     }
 
     private void queueFull(String queue) {
-        Shown shown;
+        Registration registration;
         synchronized (this) {
-            shown = queues.get(queue);
+            registration = queues.get(queue);
         }
-        if (shown != null) {
-            shown.announcer().tell("queue.full", "queue " + queue + " is full: sends are rejected");
+        if (registration != null) {
+            registration.sender().emit("queue.full", "queue " + queue + " is full: sends are rejected");
         }
     }
 
@@ -143,9 +143,9 @@ public final class NodeBeans implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        thread.shutdownNow();
+        scheduler.shutdownNow();
         node.removeListener(events);
-        queues.values().forEach(shown -> registry.unregister(shown.name()));
+        queues.values().forEach(registration -> registry.unregister(registration.name()));
         queues.clear();
         if (name != null) {
             registry.unregister(name);

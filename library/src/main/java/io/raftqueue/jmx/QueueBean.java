@@ -20,14 +20,14 @@ import java.util.function.UnaryOperator;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
-    private static final int MOST_SHOWN = 1_000;
+    private static final int MAX_ROWS = 1_000;
 
     private final RaftNode node;
     private final String name;
     private final RaftQueue<EncodedMessage> queue;
-    private final Rate sending = new Rate();
-    private final Rate taking = new Rate();
-    private final Rate acknowledging = new Rate();
+    private final Rate sendRate = new Rate();
+    private final Rate takeRate = new Rate();
+    private final Rate ackRate = new Rate();
 
     QueueBean(RaftNode node, String name) {
         this.node = node;
@@ -36,16 +36,16 @@ final class QueueBean implements QueueMXBean {
     }
 
     /** Samples the counters for the rates. Call every second. */
-    void count() {
+    void sampleRates() {
         getSentPerSecond();
         getTakenPerSecond();
         getAcknowledgedPerSecond();
     }
 
     /** Returns a stat of the queue, or 0 if the queue was deleted and the bean is not yet unregistered. */
-    private long figure(ToLongFunction<QueueStats> what) {
+    private long stat(ToLongFunction<QueueStats> getter) {
         QueueStats stats = node.queueStats(name);
-        return stats == null ? 0 : what.applyAsLong(stats);
+        return stats == null ? 0 : getter.applyAsLong(stats);
     }
 
     @Override
@@ -55,7 +55,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long getDepth() {
-        return figure(QueueStats::depth);
+        return stat(QueueStats::depth);
     }
 
     @Override
@@ -65,107 +65,107 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long getLeased() {
-        return figure(QueueStats::leased);
+        return stat(QueueStats::leased);
     }
 
     @Override
     public long getDelayed() {
-        return figure(QueueStats::delayed);
+        return stat(QueueStats::delayed);
     }
 
     @Override
     public long getBlocked() {
-        return figure(QueueStats::blocked);
+        return stat(QueueStats::blocked);
     }
 
     @Override
     public long getDead() {
-        return figure(QueueStats::dead);
+        return stat(QueueStats::dead);
     }
 
     @Override
     public long getDeadLettered() {
-        return figure(QueueStats::setAside);
+        return stat(QueueStats::setAside);
     }
 
     @Override
     public long getRedelivered() {
-        return figure(QueueStats::redelivered);
+        return stat(QueueStats::redelivered);
     }
 
     @Override
     public long getExpired() {
-        return figure(QueueStats::expired);
+        return stat(QueueStats::expired);
     }
 
     @Override
     public long getAcknowledged() {
-        return figure(QueueStats::acked);
+        return stat(QueueStats::acked);
     }
 
     @Override
     public long getBytes() {
-        return figure(QueueStats::bytes);
+        return stat(QueueStats::bytes);
     }
 
     @Override
     public long getInFlight() {
-        return figure(QueueStats::inFlight);
+        return stat(QueueStats::inFlight);
     }
 
     @Override
     public long getOldestAgeMillis() {
-        return figure(QueueStats::oldestAgeMillis);
+        return stat(QueueStats::oldestAgeMillis);
     }
 
     @Override
     public long getSent() {
-        return figure(QueueStats::sent);
+        return stat(QueueStats::sent);
     }
 
     @Override
     public long getTaken() {
-        return figure(QueueStats::taken);
+        return stat(QueueStats::taken);
     }
 
     @Override
     public long getPurged() {
-        return figure(QueueStats::purged);
+        return stat(QueueStats::purged);
     }
 
     @Override
     public long getRefused() {
-        return figure(QueueStats::refused);
+        return stat(QueueStats::refused);
     }
 
     @Override
     public double getSentPerSecond() {
-        return sending.perSecond(System.nanoTime(), getSent());
+        return sendRate.perSecond(System.nanoTime(), getSent());
     }
 
     @Override
     public double getTakenPerSecond() {
-        return taking.perSecond(System.nanoTime(), figure(stats -> stats.taken() + stats.putBack()));
+        return takeRate.perSecond(System.nanoTime(), stat(stats -> stats.taken() + stats.putBack()));
     }
 
     @Override
     public double getAcknowledgedPerSecond() {
-        return acknowledging.perSecond(System.nanoTime(), getAcknowledged());
+        return ackRate.perSecond(System.nanoTime(), getAcknowledged());
     }
 
     @Override
     public long getMaxMessages() {
-        return figure(stats -> stats.settings().maxMessages());
+        return stat(stats -> stats.settings().maxMessages());
     }
 
     @Override
     public long getMaxBytes() {
-        return figure(stats -> stats.settings().maxBytes());
+        return stat(stats -> stats.settings().maxBytes());
     }
 
     @Override
     public boolean isPaused() {
-        return figure(stats -> stats.settings().paused() ? 1 : 0) == 1;
+        return stat(stats -> stats.settings().paused() ? 1 : 0) == 1;
     }
 
     @Override
@@ -173,7 +173,7 @@ final class QueueBean implements QueueMXBean {
         QueueStats stats = node.queueStats(name);
         Map<String, String> settings = new LinkedHashMap<>();
         if (stats != null) {
-            QueueSetting.ALL.forEach(each -> settings.put(each.name(), each.text(stats.settings())));
+            QueueSetting.ALL.forEach(setting -> settings.put(setting.name(), setting.text(stats.settings())));
         }
         return settings;
     }
@@ -190,8 +190,8 @@ final class QueueBean implements QueueMXBean {
 
     /** Reads one message at a time, because messages may be much larger than their rows. */
     private List<MessageRow> rows(Set<MessageState> states, int n) {
-        if (n < 1 || n > MOST_SHOWN) {
-            throw new IllegalArgumentException("n is " + n + ": it must be 1 to " + MOST_SHOWN);
+        if (n < 1 || n > MAX_ROWS) {
+            throw new IllegalArgumentException("n is " + n + ": it must be 1 to " + MAX_ROWS);
         }
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
@@ -240,7 +240,7 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String changeSetting(String name, String value) {
         QueueSetting setting = QueueSetting.named(name);
-        UnaryOperator<QueueSettings> change = QueueSetting.change(Map.of(setting, setting.read(value.trim())));
+        UnaryOperator<QueueSettings> change = QueueSetting.change(Map.of(setting, setting.parse(value.trim())));
         PlainErrors.join(() -> node.configureQueue(this.name, change));
         return name + " of queue " + this.name + " is " + value.trim() + " now, on all members";
     }

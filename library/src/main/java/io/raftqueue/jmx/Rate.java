@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 final class Rate {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long APART_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MIN_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     @GuardedBy("this")
     private final ArrayDeque<Sample> samples = new ArrayDeque<>();
@@ -26,7 +26,7 @@ final class Rate {
         if (!samples.isEmpty() && count < samples.getLast().count()) {
             samples.clear(); // the queue was deleted and created again
         }
-        if (samples.isEmpty() || nanos - samples.getLast().nanos() >= APART_NANOS) {
+        if (samples.isEmpty() || nanos - samples.getLast().nanos() >= MIN_INTERVAL_NANOS) {
             samples.add(new Sample(nanos, count));
         }
         Sample first = samples.element();

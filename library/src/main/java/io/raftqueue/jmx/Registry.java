@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class Registry {
     private static final Logger LOG = LoggerFactory.getLogger(Registry.class);
     private static final Pattern NEEDS_QUOTES = Pattern.compile("[,=:\"*?\\n]");
-    private static final int MOST_INSTANCES = 1_000;
+    private static final int MAX_INSTANCES = 1_000;
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 
@@ -28,7 +28,7 @@ final class Registry {
     @Nullable
     ObjectName register(DescribedBean bean, String name) {
         try {
-            for (int instance = 1; instance <= MOST_INSTANCES; instance++) {
+            for (int instance = 1; instance <= MAX_INSTANCES; instance++) {
                 var candidate = new ObjectName(instance == 1 ? name : name + ",instance=" + instance);
                 try {
                     server.registerMBean(bean, candidate);
@@ -43,7 +43,7 @@ final class Registry {
             LOG.warn(
                     "JMX name {} is taken {} times in this JVM: not registered; are nodes left open?",
                     name,
-                    MOST_INSTANCES);
+                    MAX_INSTANCES);
         } catch (JMException | RuntimeException e) {
             LOG.warn("{} could not be registered with JMX; nothing else is affected", name, e);
         }
@@ -53,8 +53,8 @@ final class Registry {
     void unregister(ObjectName name) {
         try {
             server.unregisterMBean(name);
-        } catch (InstanceNotFoundException gone) {
-            LOG.debug("{} was already unregistered", name, gone);
+        } catch (InstanceNotFoundException notFound) {
+            LOG.debug("{} was already unregistered", name, notFound);
         } catch (JMException | RuntimeException e) {
             LOG.warn("{} could not be unregistered from JMX; nothing else is affected", name, e);
         }

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * }</pre>
  */
 public final class TestCluster implements AutoCloseable {
-    private static final long LOOK_AGAIN_MILLIS = 5;
+    private static final long POLL_INTERVAL_MILLIS = 5;
 
     /** Below Linux's ephemeral port range, where an outgoing connection could take the port while its node is down. */
     private static final int FIRST_PORT = 10_000;
@@ -89,7 +89,7 @@ public final class TestCluster implements AutoCloseable {
 
     private static int freePort() {
         IOException last = null;
-        for (int tried = 0; tried < 1_000; tried++) {
+        for (int attempt = 0; attempt < 1_000; attempt++) {
             int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, LAST_PORT);
             try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
@@ -122,7 +122,7 @@ public final class TestCluster implements AutoCloseable {
                     return each.getKey();
                 }
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
@@ -161,27 +161,27 @@ public final class TestCluster implements AutoCloseable {
      * @throws AssertionError with the queues' stats, if messages remain after {@code timeout}
      */
     public void awaitHandled(Duration timeout) throws InterruptedException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (true) {
             RaftNode node = running.values().stream()
                     .findFirst()
                     .orElseThrow(() -> new IllegalStateException("no node is running"));
             node.awaitReady(timeout); // also catches up with earlier sends through any node
-            List<QueueStats> left = node.queues().stream()
+            List<QueueStats> unfinished = node.queues().stream()
                     .filter(each -> each.depth() + each.leased() + each.delayed() > 0)
                     .toList();
-            if (left.isEmpty()) {
+            if (unfinished.isEmpty()) {
                 return;
             }
-            if (System.nanoTime() - begun > timeout.toNanos()) {
+            if (System.nanoTime() - startNanos > timeout.toNanos()) {
                 throw new AssertionError("not handled after " + TimeText.of(timeout) + ": "
-                        + left.stream().map(TestCluster::figures).collect(Collectors.joining("; ")));
+                        + unfinished.stream().map(TestCluster::describe).collect(Collectors.joining("; ")));
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 
-    private static String figures(QueueStats queue) {
+    private static String describe(QueueStats queue) {
         return "queue " + queue.name() + " has " + queue.depth() + " ready, " + queue.leased() + " leased, "
                 + queue.delayed() + " delayed, " + queue.dead() + " dead";
     }

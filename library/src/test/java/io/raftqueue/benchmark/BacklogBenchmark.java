@@ -34,34 +34,34 @@ final class BacklogBenchmark {
     void ratesAgainstAnEmptyQueue() throws Exception {
         try (ClusterProcess empty = ClusterProcess.cluster(directory.resolve("empty"), FreePorts.of(3));
                 ClusterProcess full = ClusterProcess.cluster(directory.resolve("full"), FreePorts.of(3))) {
-            empty.answer();
-            full.answer();
+            empty.readResponse();
+            full.readResponse();
             String send = "send " + COUNT + " " + WINDOW + " " + BYTES;
             String take = "take " + COUNT + " " + WINDOW;
-            for (ClusterProcess each : List.of(empty, full)) { // JIT warm-up
-                each.load(send);
-                each.load(take);
+            for (ClusterProcess cluster : List.of(empty, full)) { // JIT warm-up
+                cluster.load(send);
+                cluster.load(take);
             }
             System.out.printf("filled: %s%n", full.load("fill " + BACKLOG + " " + BATCH + " " + BYTES));
-            System.out.printf("heap in use: empty %s MB, full %s MB%n", empty.ask("heap"), full.ask("heap"));
+            System.out.printf("heap in use: empty %s MB, full %s MB%n", empty.request("heap"), full.request("heap"));
             List<Double> sends = new ArrayList<>();
             List<Double> takes = new ArrayList<>();
             double gap = 0;
             double emptyGap = 0;
             for (int round = 0; round < ROUNDS; round++) {
                 List<ClusterProcess> order = round % 2 == 0 ? List.of(empty, full) : List.of(full, empty);
-                Map<ClusterProcess, Load.Figures> sent = new HashMap<>();
-                Map<ClusterProcess, Load.Figures> taken = new HashMap<>();
-                for (ClusterProcess each : order) {
-                    sent.put(each, each.load(send));
+                Map<ClusterProcess, Load.Stats> sent = new HashMap<>();
+                Map<ClusterProcess, Load.Stats> taken = new HashMap<>();
+                for (ClusterProcess cluster : order) {
+                    sent.put(cluster, cluster.load(send));
                 }
-                for (ClusterProcess each : order) {
-                    taken.put(each, each.load(take));
+                for (ClusterProcess cluster : order) {
+                    taken.put(cluster, cluster.load(take));
                 }
-                Load.Figures emptySends = sent.get(empty);
-                Load.Figures fullSends = sent.get(full);
-                Load.Figures emptyTakes = taken.get(empty);
-                Load.Figures fullTakes = taken.get(full);
+                Load.Stats emptySends = sent.get(empty);
+                Load.Stats fullSends = sent.get(full);
+                Load.Stats emptyTakes = taken.get(empty);
+                Load.Stats fullTakes = taken.get(full);
                 sends.add(fullSends.perSecond() / emptySends.perSecond());
                 takes.add(fullTakes.perSecond() / emptyTakes.perSecond());
                 gap = Math.max(gap, Math.max(fullSends.longestGapMs(), fullTakes.longestGapMs()));

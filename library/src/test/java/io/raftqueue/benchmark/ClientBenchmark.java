@@ -37,70 +37,72 @@ final class ClientBenchmark {
     Path directory;
 
     @Test
-    void aClientBesideAMember() throws Exception {
+    void clientVersusMember() throws Exception {
         try (var nodes = new ThreeNodes(directory)) {
             RaftNode leader = nodes.leader();
             try (var http = HttpAdapter.builder(leader).address("localhost:0").start();
                     var client = RaftQueueClient.builder().to(http.address()).open()) {
-                Map<String, RaftQueue<byte[]>> ways = Map.of(
+                Map<String, RaftQueue<byte[]>> queues = Map.of(
                         "client", client.queue("c", PayloadCodec.bytes()),
                         "member", leader.queue("m", PayloadCodec.bytes()));
                 for (long begin = System.nanoTime(); System.nanoTime() - begin < WARM_UP_NANOS; ) {
-                    round(ways);
+                    round(queues);
                 }
                 perSecond.clear();
                 for (int i = 0; i < ROUNDS; i++) {
-                    round(ways);
+                    round(queues);
                 }
             }
         }
         print();
     }
 
-    private void round(Map<String, RaftQueue<byte[]>> ways) throws InterruptedException {
+    private void round(Map<String, RaftQueue<byte[]>> queues) throws InterruptedException {
         for (int window : new int[] {1, 64, 256}) {
-            for (Map.Entry<String, RaftQueue<byte[]>> way : ways.entrySet()) {
+            for (Map.Entry<String, RaftQueue<byte[]>> variant : queues.entrySet()) {
                 int count = window == 1 ? COUNT / 20 : COUNT;
-                note(
+                recordRate(
                         "sends, " + window + " in flight",
-                        way.getKey(),
-                        Load.run(window, count, () -> way.getValue().sendAsync(new byte[100]))
+                        variant.getKey(),
+                        Load.run(window, count, () -> variant.getValue().sendAsync(new byte[100]))
                                 .perSecond());
-                way.getValue().purge();
+                variant.getValue().purge();
             }
         }
-        for (Map.Entry<String, RaftQueue<byte[]>> way : ways.entrySet()) {
+        for (Map.Entry<String, RaftQueue<byte[]>> variant : queues.entrySet()) {
             for (int sent = 0; sent < COUNT; sent += 1_000) {
-                way.getValue().sendAll(Collections.nCopies(1_000, new byte[100]));
+                variant.getValue().sendAll(Collections.nCopies(1_000, new byte[100]));
             }
-            CountDownLatch left = new CountDownLatch(COUNT);
+            CountDownLatch remaining = new CountDownLatch(COUNT);
             long begin = System.nanoTime();
-            try (Worker worker = way.getValue().subscribe(64, delivery -> left.countDown())) {
-                assertThat(left.await(60, TimeUnit.SECONDS)).isTrue();
-                note("worker, 64 handlers", way.getKey(), COUNT * 1e9 / (System.nanoTime() - begin));
+            try (Worker worker = variant.getValue().subscribe(64, delivery -> remaining.countDown())) {
+                assertThat(remaining.await(60, TimeUnit.SECONDS)).isTrue();
+                recordRate("worker, 64 handlers", variant.getKey(), COUNT * 1e9 / (System.nanoTime() - begin));
             }
         }
     }
 
-    private void note(String what, String way, double rate) {
-        perSecond.computeIfAbsent(what + ": " + way, key -> new ArrayList<>()).add(rate);
+    private void recordRate(String label, String variant, double rate) {
+        perSecond
+                .computeIfAbsent(label + ": " + variant, key -> new ArrayList<>())
+                .add(rate);
     }
 
     private void print() {
-        perSecond.forEach((what, rates) -> {
-            if (what.endsWith("client")) {
-                List<Double> member = perSecond.get(what.replace("client", "member"));
+        perSecond.forEach((label, rates) -> {
+            if (label.endsWith("client")) {
+                List<Double> member = perSecond.get(label.replace("client", "member"));
                 List<Double> ratios = new ArrayList<>();
                 for (int i = 0; i < rates.size(); i++) {
                     ratios.add(rates.get(i) / member.get(i));
                 }
                 System.out.printf(
-                        Locale.ROOT, "%-30s %,8.0f/s, %.2f x that of a member%n", what, middle(rates), middle(ratios));
+                        Locale.ROOT, "%-30s %,8.0f/s, %.2f x that of a member%n", label, median(rates), median(ratios));
             }
         });
     }
 
-    private static double middle(List<Double> values) {
+    private static double median(List<Double> values) {
         return values.stream().sorted().toList().get(values.size() / 2);
     }
 }

@@ -26,53 +26,53 @@ import org.awaitility.Awaitility;
  * responds with a line that starts with {@code "= "}.
  */
 final class ClusterMain {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final List<RaftNode> nodes = new ArrayList<>();
 
     public static void main(String[] args) throws Exception {
         ClusterMain cluster = new ClusterMain();
         Path directory = Path.of(args[0]);
-        String[] beginning = Arrays.copyOfRange(args, 1, args.length);
-        cluster.start(directory, beginning);
-        say("ready");
+        String[] startupArgs = Arrays.copyOfRange(args, 1, args.length);
+        cluster.start(directory, startupArgs);
+        respond("ready");
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
             String line = lines.readLine();
             while (line != null && !line.equals("quit")) {
-                say(cluster.answer(line.split(" ")));
+                respond(cluster.execute(line.split(" ")));
                 line = lines.readLine();
             }
         }
         cluster.nodes.forEach(RaftNode::close);
-        say("closed");
+        respond("closed");
         System.exit(0);
     }
 
-    private static void say(String answer) {
-        System.out.println("= " + answer);
+    private static void respond(String response) {
+        System.out.println("= " + response);
     }
 
-    private void start(Path directory, String[] beginning) throws InterruptedException {
-        if (beginning[0].equals("join")) {
+    private void start(Path directory, String[] startupArgs) throws InterruptedException {
+        if (startupArgs[0].equals("join")) {
             nodes.add(RaftNode.builder()
                     .id("joiner")
                     .raftAddress("localhost:" + FreePorts.one())
                     .directory(directory.resolve("joiner"))
-                    .join(beginning[1])
+                    .join(startupArgs[1])
                     .start());
             return;
         }
-        for (String member : beginning) {
+        for (String member : startupArgs) {
             String id = member.substring(0, member.indexOf('='));
             RaftNodeBuilder builder = RaftNode.builder().id(id).directory(directory.resolve(id));
-            nodes.add(builder.members(beginning).start());
+            nodes.add(builder.members(startupArgs).start());
         }
         for (RaftNode node : nodes) {
-            node.awaitReady(PATIENCE);
+            node.awaitReady(TIMEOUT);
         }
     }
 
-    private String answer(String[] command) throws InterruptedException {
+    private String execute(String[] command) throws InterruptedException {
         return switch (command[0]) {
             case "fill" -> fill(Long.parseLong(command[1]), Integer.parseInt(command[2]), Integer.parseInt(command[3]));
             case "send" ->
@@ -116,15 +116,15 @@ final class ClusterMain {
         return Load.run(16, count / batch, () -> queue.sendAllAsync(payloads)).line();
     }
 
-    private static Load.Figures send(RaftQueue<byte[]> queue, long count, int window, int bytes)
+    private static Load.Stats send(RaftQueue<byte[]> queue, long count, int window, int bytes)
             throws InterruptedException {
         byte[] payload = new byte[bytes];
         return Load.run(window, count, () -> queue.sendAsync(payload));
     }
 
-    private static Load.Figures take(RaftQueue<byte[]> queue, long count, int window) throws InterruptedException {
+    private static Load.Stats take(RaftQueue<byte[]> queue, long count, int window) throws InterruptedException {
         AtomicLong empty = new AtomicLong();
-        Load.Figures figures = Load.run(
+        Load.Stats stats = Load.run(
                 window,
                 count,
                 () -> queue.pollAsync().thenAccept(message -> {
@@ -135,7 +135,7 @@ final class ClusterMain {
         if (empty.get() > 0) {
             throw new IllegalStateException(empty.get() + " takes found nothing");
         }
-        return figures;
+        return stats;
     }
 
     /** Sends until the fourth member is a voter. Returns the elapsed seconds, followed by the stats. */
@@ -148,15 +148,15 @@ final class ClusterMain {
                 .findFirst()
                 .orElseThrow();
         AtomicBoolean voter = new AtomicBoolean();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         Thread watch = new Thread(() -> {
             Awaitility.await().forever().pollInterval(Duration.ofMillis(20)).until(() -> voters(leader) > before);
             voter.set(true);
         });
         watch.setDaemon(true);
         watch.start();
-        Load.Figures figures = Load.run(window, () -> !voter.get(), () -> queue.sendAsync(payload));
-        return String.format(Locale.ROOT, "%.1f %s", (System.nanoTime() - began) / 1e9, figures.line());
+        Load.Stats stats = Load.run(window, () -> !voter.get(), () -> queue.sendAsync(payload));
+        return String.format(Locale.ROOT, "%.1f %s", (System.nanoTime() - startNanos) / 1e9, stats.line());
     }
 
     private static long voters(RaftNode leader) {

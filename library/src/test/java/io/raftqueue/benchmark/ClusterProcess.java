@@ -24,7 +24,7 @@ final class ClusterProcess implements AutoCloseable {
     /**
      * @param startupArgs the arguments for {@link ClusterMain}
      */
-    ClusterProcess(Path directory, String... beginning) throws IOException {
+    ClusterProcess(Path directory, String... startupArgs) throws IOException {
         name = directory.getFileName().toString();
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -36,7 +36,7 @@ final class ClusterProcess implements AutoCloseable {
         }
         command.addAll(List.of(
                 "-cp", System.getProperty("java.class.path"), ClusterMain.class.getName(), directory.toString()));
-        command.addAll(List.of(beginning));
+        command.addAll(List.of(startupArgs));
         process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
@@ -54,7 +54,7 @@ final class ClusterProcess implements AutoCloseable {
     }
 
     /** Waits for the response to the last command, or for {@code ready} after startup. */
-    String answer() throws IOException {
+    String readResponse() throws IOException {
         String line;
         while ((line = from.readLine()) != null) {
             if (line.startsWith("= ")) {
@@ -65,22 +65,22 @@ final class ClusterProcess implements AutoCloseable {
         throw new IOException("the JVM of " + name + " has exited");
     }
 
-    void tell(String command) {
+    void sendCommand(String command) {
         to.println(command);
     }
 
-    String ask(String command) throws IOException {
-        tell(command);
-        return answer();
+    String request(String command) throws IOException {
+        sendCommand(command);
+        return readResponse();
     }
 
-    Load.Figures load(String command) throws IOException {
-        return Load.Figures.parse(ask(command));
+    Load.Stats load(String command) throws IOException {
+        return Load.Stats.parse(request(command));
     }
 
     /** Stops the process gracefully. */
     void stop() throws IOException {
-        ask("quit");
+        request("quit");
         close();
     }
 

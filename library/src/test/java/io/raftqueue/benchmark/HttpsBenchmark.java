@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 final class HttpsBenchmark {
     private static final byte[] PAYLOAD = "x".repeat(100).getBytes(StandardCharsets.US_ASCII);
-    private static final int AT_ONCE = 64;
+    private static final int CONNECTIONS = 64;
     private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 15));
     private static final long NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.seconds", 5));
@@ -60,7 +60,7 @@ final class HttpsBenchmark {
         }
     }
 
-    private static void compare(String what, Load plain, Load secure) throws Exception {
+    private static void compare(String label, Load plain, Load secure) throws Exception {
         plain.run(WARM_UP_NANOS);
         secure.run(WARM_UP_NANOS);
         List<Double> ratios = new ArrayList<>();
@@ -69,10 +69,10 @@ final class HttpsBenchmark {
             double with = secure.run(NANOS);
             ratios.add(with / without);
             System.out.printf(
-                    Locale.ROOT, "%s: HTTP %7.0f/s, HTTPS %7.0f/s (%.2f x)%n", what, without, with, with / without);
+                    Locale.ROOT, "%s: HTTP %7.0f/s, HTTPS %7.0f/s (%.2f x)%n", label, without, with, with / without);
         }
         double median = ratios.stream().sorted().toList().get(ratios.size() / 2);
-        System.out.printf(Locale.ROOT, "%s: median ratio %.2f%n", what, median);
+        System.out.printf(Locale.ROOT, "%s: median ratio %.2f%n", label, median);
         assertThat(median).isPositive();
     }
 
@@ -83,12 +83,12 @@ final class HttpsBenchmark {
                         + new String(PAYLOAD, StandardCharsets.US_ASCII))
                 .getBytes(StandardCharsets.US_ASCII);
 
-        private final ExecutorService threads = Executors.newFixedThreadPool(AT_ONCE);
+        private final ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
         private final List<Socket> sockets = new ArrayList<>();
 
         HttpClients(HttpAdapter http, TestAuthority authority) throws Exception {
             int port = Integer.parseInt(http.address().substring(http.address().lastIndexOf(':') + 1));
-            for (int i = 0; i < AT_ONCE; i++) {
+            for (int i = 0; i < CONNECTIONS; i++) {
                 Socket socket = authority == null
                         ? new Socket("localhost", port)
                         : trusting(authority).getSocketFactory().createSocket("localhost", port);
@@ -109,30 +109,30 @@ final class HttpsBenchmark {
         }
 
         double send(long nanos) throws Exception {
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             List<Callable<Long>> clients = new ArrayList<>();
             for (Socket socket : sockets) {
-                clients.add(() -> sendFor(socket, began, nanos));
+                clients.add(() -> sendFor(socket, startNanos, nanos));
             }
             long count = 0;
-            for (Future<Long> each : threads.invokeAll(clients)) {
-                count += each.get();
+            for (Future<Long> future : threads.invokeAll(clients)) {
+                count += future.get();
             }
-            return count * 1e9 / (System.nanoTime() - began);
+            return count * 1e9 / (System.nanoTime() - startNanos);
         }
 
-        private static long sendFor(Socket socket, long began, long nanos) throws IOException {
+        private static long sendFor(Socket socket, long startNanos, long nanos) throws IOException {
             InputStream in = new BufferedInputStream(socket.getInputStream());
             long count = 0;
-            while (System.nanoTime() - began < nanos) {
+            while (System.nanoTime() - startNanos < nanos) {
                 socket.getOutputStream().write(REQUEST);
-                readAnswer(in);
+                readResponse(in);
                 count++;
             }
             return count;
         }
 
-        private static void readAnswer(InputStream in) throws IOException {
+        private static void readResponse(InputStream in) throws IOException {
             var head = new StringBuilder();
             while (!endsHead(head)) {
                 int b = in.read();

@@ -24,29 +24,29 @@ final class JoinBenchmark {
     Path directory;
 
     @Test
-    void sendsGoOnWhileABacklogIsCopied() throws Exception {
+    void sendsContinueWhileABacklogIsCopied() throws Exception {
         List<Integer> ports = FreePorts.of(3);
         try (ClusterProcess cluster = ClusterProcess.cluster(directory.resolve("three"), ports)) {
-            cluster.answer();
+            cluster.readResponse();
             cluster.load("send 100000 " + WINDOW + " 100");
             System.out.printf("filled: %s%n", cluster.load("fill " + MESSAGES + " 50 " + BYTES));
             String send = "send 200000 " + WINDOW + " 100";
-            Load.Figures before = cluster.load(send);
+            Load.Stats before = cluster.load(send);
             System.out.printf("before:  %s%n", before);
-            cluster.tell("joining " + WINDOW + " 100");
+            cluster.sendCommand("joining " + WINDOW + " 100");
             try (ClusterProcess joiner =
                     new ClusterProcess(directory.resolve("fourth"), "join", "localhost:" + ports.get(0))) {
-                String[] answer = cluster.answer().split(" ", 2);
-                Load.Figures during = Load.Figures.parse(answer[1]);
-                System.out.printf("joining: %s; a voter after %s s%n", during, answer[0]);
-                Load.Figures after = cluster.load(send);
+                String[] response = cluster.readResponse().split(" ", 2);
+                Load.Stats during = Load.Stats.parse(response[1]);
+                System.out.printf("joining: %s; a voter after %s s%n", during, response[0]);
+                Load.Stats after = cluster.load(send);
                 System.out.printf(
                         Locale.ROOT,
                         "after:   %s%nwhile joining %.2f x of before; the new node's directory has %,d " + "MB%n",
                         after,
                         during.perSecond() / before.perSecond(),
                         SpaceBenchmark.sizeOf(directory.resolve("fourth")) / 1_000_000);
-                joiner.answer();
+                joiner.readResponse();
                 joiner.stop();
             }
             cluster.stop();

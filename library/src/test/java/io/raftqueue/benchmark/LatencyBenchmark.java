@@ -34,7 +34,7 @@ final class LatencyBenchmark {
     }
 
     @Test
-    void aSendBesideAnFsyncAndARoundTrip() throws Exception {
+    void sendVersusFsyncAndRoundTrip() throws Exception {
         try (var nodes = new ThreeNodes(directory);
                 var file = FileChannel.open(directory.resolve("appended"), CREATE, WRITE);
                 var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
@@ -52,10 +52,10 @@ final class LatencyBenchmark {
                 near.getOutputStream().write(PAYLOAD);
                 near.getInputStream().skipNBytes(PAYLOAD.length);
             };
-            Turns.warmUp(turns -> micros(() -> queue.send(PAYLOAD)));
-            Turns.beside(
+            InterleavedComparison.warmUp(turns -> micros(() -> queue.send(PAYLOAD)));
+            InterleavedComparison.compareWith(
                     "fdatasync + round trip",
-                    turns -> turns.note(
+                    turns -> turns.addSample(
                             "median send, in microseconds",
                             micros(() -> queue.send(PAYLOAD)),
                             micros(fsync) + micros(roundTrip)));
@@ -76,9 +76,9 @@ final class LatencyBenchmark {
     private static double micros(Step step) throws IOException {
         long[] nanos = new long[COUNT];
         for (int i = 0; i < COUNT; i++) {
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             step.run();
-            nanos[i] = System.nanoTime() - began;
+            nanos[i] = System.nanoTime() - startNanos;
         }
         Arrays.sort(nanos);
         return nanos[COUNT / 2] / 1e3;

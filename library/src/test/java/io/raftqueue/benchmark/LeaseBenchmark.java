@@ -43,7 +43,7 @@ final class LeaseBenchmark {
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
     /** The results of one variant across rounds. */
-    private static final class Figures {
+    private static final class Results {
         final List<Double> perSecond = new ArrayList<>();
         long entries;
         long cpuNanos;
@@ -54,7 +54,7 @@ final class LeaseBenchmark {
         void run() throws Exception;
     }
 
-    private final Map<String, Figures> all = new LinkedHashMap<>();
+    private final Map<String, Results> all = new LinkedHashMap<>();
 
     @TempDir
     Path directory;
@@ -72,27 +72,27 @@ final class LeaseBenchmark {
 
     private void rounds(RaftNode leader, long nanos) throws Exception {
         RaftQueue<byte[]> queue = leader.queue("default", PayloadCodec.bytes());
-        Function<byte[], SendOptions> alone = message -> SendOptions.none();
+        Function<byte[], SendOptions> ungrouped = message -> SendOptions.none();
         int[] sent = {0};
         Function<byte[], SendOptions> grouped = message -> SendOptions.none().group("g" + sent[0]++ % GROUPS);
         long begin = System.nanoTime();
         while (System.nanoTime() - begin < nanos) {
             measure(leader, "sends", () -> load(64, COUNT, () -> queue.sendAsync(new byte[100])));
             measure(leader, "takes", () -> load(64, COUNT, queue::pollAsync));
-            fill(queue, alone);
+            fill(queue, ungrouped);
             measure(leader, "leased and acknowledged", () -> load(64, COUNT, () -> leaseAndAck(queue)));
             fill(queue, grouped);
             measure(leader, "the same in " + GROUPS + " groups", () -> load(64, COUNT, () -> leaseAndAck(queue)));
-            fill(queue, alone);
+            fill(queue, ungrouped);
             measure(leader, "by a worker of 64 handlers", () -> work(queue));
-            fill(queue, alone);
+            fill(queue, ungrouped);
             measure(leader, "in batches of 100, 8 in flight", () -> load(8, COUNT / 100, () -> leaseAndAckAll(queue)));
         }
     }
 
-    private static void fill(RaftQueue<byte[]> queue, Function<byte[], SendOptions> each) {
+    private static void fill(RaftQueue<byte[]> queue, Function<byte[], SendOptions> optionsFor) {
         for (int sent = 0; sent < COUNT; sent += 1_000) {
-            queue.sendAll(Collections.nCopies(1_000, new byte[100]), each);
+            queue.sendAll(Collections.nCopies(1_000, new byte[100]), optionsFor);
         }
     }
 
@@ -106,9 +106,9 @@ final class LeaseBenchmark {
     }
 
     private static void work(RaftQueue<byte[]> queue) throws InterruptedException {
-        CountDownLatch left = new CountDownLatch(COUNT);
-        try (Worker worker = queue.subscribe(64, delivery -> left.countDown())) {
-            left.await();
+        CountDownLatch remaining = new CountDownLatch(COUNT);
+        try (Worker worker = queue.subscribe(64, delivery -> remaining.countDown())) {
+            remaining.await();
         }
     }
 
@@ -116,39 +116,39 @@ final class LeaseBenchmark {
         var unused = Load.run(window, calls, call);
     }
 
-    private void measure(RaftNode leader, String what, Round round) throws Exception {
-        Figures figures = all.computeIfAbsent(what, name -> new Figures());
+    private void measure(RaftNode leader, String label, Round round) throws Exception {
+        Results results = all.computeIfAbsent(label, name -> new Results());
         long entries = leader.status().appliedIndex();
         long cpu = PROCESS.getProcessCpuTime();
         long begin = System.nanoTime();
         round.run();
-        figures.perSecond.add(COUNT * 1e9 / (System.nanoTime() - begin));
-        figures.cpuNanos += PROCESS.getProcessCpuTime() - cpu;
-        figures.entries += leader.status().appliedIndex() - entries;
+        results.perSecond.add(COUNT * 1e9 / (System.nanoTime() - begin));
+        results.cpuNanos += PROCESS.getProcessCpuTime() - cpu;
+        results.entries += leader.status().appliedIndex() - entries;
     }
 
     private void print() {
         List<Double> sends = all.values().iterator().next().perSecond;
-        all.forEach((what, figures) -> {
+        all.forEach((label, results) -> {
             List<Double> ratios = new ArrayList<>();
             for (int round = 0; round < sends.size(); round++) {
-                ratios.add(figures.perSecond.get(round) / sends.get(round));
+                ratios.add(results.perSecond.get(round) / sends.get(round));
             }
             double messages = (double) COUNT * sends.size();
             System.out.printf(
                     Locale.ROOT,
                     "%-31s %,8.0f/s, %.2f x sends (%.2f to %.2f), %5.1f us of CPU time, %5.1f per entry%n",
-                    what,
-                    part(figures.perSecond, 0.5),
-                    part(ratios, 0.5),
-                    part(ratios, 0.1),
-                    part(ratios, 0.9),
-                    figures.cpuNanos / messages / 1e3,
-                    messages / Math.max(1, figures.entries));
+                    label,
+                    quantile(results.perSecond, 0.5),
+                    quantile(ratios, 0.5),
+                    quantile(ratios, 0.1),
+                    quantile(ratios, 0.9),
+                    results.cpuNanos / messages / 1e3,
+                    messages / Math.max(1, results.entries));
         });
     }
 
-    private static double part(List<Double> values, double part) {
-        return values.stream().sorted().toList().get((int) (values.size() * part));
+    private static double quantile(List<Double> values, double fraction) {
+        return values.stream().sorted().toList().get((int) (values.size() * fraction));
     }
 }

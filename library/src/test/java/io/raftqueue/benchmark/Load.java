@@ -14,16 +14,16 @@ import java.util.function.Supplier;
 
 /** A load generator that keeps a fixed number of calls in flight and measures them. */
 public final class Load {
-    private static final int MOST_LATENCIES = 1 << 20;
+    private static final int MAX_SAMPLES = 1 << 20;
 
-    private static final long TELL_NANOS = 50_000_000;
+    private static final long REPORT_GAP_NANOS = 50_000_000;
 
     private final Semaphore free;
     private final int window;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
-    private final AtomicLong lastAnswer = new AtomicLong();
+    private final AtomicLong lastResponse = new AtomicLong();
     private final LongAccumulator longestGap = new LongAccumulator(Math::max, 0);
-    private final long[] latencies = new long[MOST_LATENCIES];
+    private final long[] latencies = new long[MAX_SAMPLES];
 
     private Load(int window) {
         this.window = window;
@@ -35,15 +35,15 @@ public final class Load {
      *
      * @param longestGapMs the longest time between two consecutive responses
      */
-    public record Figures(long calls, double perSecond, double p50Ms, double p99Ms, double longestGapMs) {
+    public record Stats(long calls, double perSecond, double p50Ms, double p99Ms, double longestGapMs) {
         /** Formats the stats as one line for {@link #parse}. */
         String line() {
             return String.format(Locale.ROOT, "%d %.1f %.3f %.3f %.3f", calls, perSecond, p50Ms, p99Ms, longestGapMs);
         }
 
-        static Figures parse(String line) {
+        static Stats parse(String line) {
             String[] words = line.split(" ");
-            return new Figures(
+            return new Stats(
                     Long.parseLong(words[0]),
                     Double.parseDouble(words[1]),
                     Double.parseDouble(words[2]),
@@ -64,37 +64,37 @@ public final class Load {
     }
 
     /** Makes {@code count} calls, with {@code window} in flight. */
-    public static Figures run(int window, long count, Supplier<? extends CompletableFuture<?>> call)
+    public static Stats run(int window, long count, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
-        long[] left = {count};
-        return run(window, () -> left[0]-- > 0, call);
+        long[] remaining = {count};
+        return run(window, () -> remaining[0]-- > 0, call);
     }
 
     /** Makes calls while {@code keepRunning} is true, with {@code window} in flight. */
-    public static Figures run(int window, BooleanSupplier goOn, Supplier<? extends CompletableFuture<?>> call)
+    public static Stats run(int window, BooleanSupplier keepRunning, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
-        return new Load(window).measure(goOn, call);
+        return new Load(window).measure(keepRunning, call);
     }
 
-    private Figures measure(BooleanSupplier goOn, Supplier<? extends CompletableFuture<?>> call)
+    private Stats measure(BooleanSupplier keepRunning, Supplier<? extends CompletableFuture<?>> call)
             throws InterruptedException {
-        long began = System.nanoTime();
-        lastAnswer.set(began);
+        long startNanos = System.nanoTime();
+        lastResponse.set(startNanos);
         long calls = 0;
-        while (goOn.getAsBoolean()) {
+        while (keepRunning.getAsBoolean()) {
             free.acquire();
-            start((int) (calls++ % MOST_LATENCIES), call);
+            start((int) (calls++ % MAX_SAMPLES), call);
         }
         if (!free.tryAcquire(window, 60, TimeUnit.SECONDS)) {
             throw new IllegalStateException("calls did not complete in time");
         }
-        long nanos = System.nanoTime() - began;
+        long nanos = System.nanoTime() - startNanos;
         if (failure.get() != null) {
             throw new IllegalStateException("a call failed", failure.get());
         }
-        long[] sorted = Arrays.copyOf(latencies, (int) Math.min(calls, MOST_LATENCIES));
+        long[] sorted = Arrays.copyOf(latencies, (int) Math.min(calls, MAX_SAMPLES));
         Arrays.sort(sorted);
-        return new Figures(
+        return new Stats(
                 calls,
                 calls * 1e9 / nanos,
                 sorted[sorted.length / 2] / 1e6,
@@ -107,7 +107,7 @@ public final class Load {
         var unused = call.get().whenComplete((done, e) -> {
             long now = System.nanoTime();
             latencies[slot] = now - from;
-            noteGap(now - lastAnswer.getAndSet(now));
+            recordGap(now - lastResponse.getAndSet(now));
             if (e != null) {
                 failure.compareAndSet(null, e);
             }
@@ -116,9 +116,9 @@ public final class Load {
     }
 
     /** Records a gap, and prints long ones with a timestamp so that they can be found in a flight recording. */
-    private void noteGap(long nanos) {
+    private void recordGap(long nanos) {
         longestGap.accumulate(nanos);
-        if (nanos > TELL_NANOS) {
+        if (nanos > REPORT_GAP_NANOS) {
             System.out.printf("no response for %d ms until %s%n", nanos / 1_000_000, LocalTime.now());
         }
     }

@@ -35,8 +35,8 @@ final class RestartBenchmark {
         List<Integer> ports = FreePorts.of(NODES);
         ClusterProcess cluster = ClusterProcess.cluster(directory, ports);
         try {
-            cluster.answer();
-            Load.Figures filled = cluster.load("fill " + MESSAGES + " " + BATCH + " " + BYTES);
+            cluster.readResponse();
+            Load.Stats filled = cluster.load("fill " + MESSAGES + " " + BATCH + " " + BYTES);
             System.out.printf(
                     Locale.ROOT,
                     "%,d x %d bytes waiting on %d nodes: filled at %,.0f messages/s (batches: %s), heap in use %s MB,"
@@ -46,22 +46,22 @@ final class RestartBenchmark {
                     NODES,
                     filled.perSecond() * BATCH,
                     filled,
-                    cluster.ask("heap"),
+                    cluster.request("heap"),
                     SpaceBenchmark.sizeOf(directory.resolve("node0")) / 1_000_000);
             for (int round = 0; round < ROUNDS; round++) {
                 cluster.kill();
                 boolean cold = dropPageCache();
-                long began = System.nanoTime();
+                long startNanos = System.nanoTime();
                 cluster = ClusterProcess.cluster(directory, ports);
-                cluster.answer();
-                double ready = secondsSince(began);
-                assertThat(cluster.ask("first " + BYTES)).isEqualTo(Integer.toString(BYTES));
+                cluster.readResponse();
+                double ready = secondsSince(startNanos);
+                assertThat(cluster.request("first " + BYTES)).isEqualTo(Integer.toString(BYTES));
                 System.out.printf(
                         Locale.ROOT,
                         "killed, page cache %s: ready after %.2f s, first send and take after %.2f s%n",
                         cold ? "dropped" : "kept",
                         ready,
-                        secondsSince(began));
+                        secondsSince(startNanos));
             }
             System.out.printf("the oldest, from disk: take %s%n", cluster.load("take 100000 64"));
             cluster.stop();
@@ -70,8 +70,8 @@ final class RestartBenchmark {
         }
     }
 
-    private static double secondsSince(long began) {
-        return (System.nanoTime() - began) / 1e9;
+    private static double secondsSince(long startNanos) {
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 
     private static boolean dropPageCache() throws IOException, InterruptedException {

@@ -31,12 +31,12 @@ final class SendBenchmark {
     Path directory;
 
     @Test
-    void sendsOnTheLeaderAgainstTheBareEngine() throws Exception {
+    void sendsVersusJGroupsRaft() throws Exception {
         try (StockEngine stock = new StockEngine(directory.resolve("stock"), 3);
-                var ours = new ThreeNodes(directory.resolve("ours"))) {
+                var raftQueue = new ThreeNodes(directory.resolve("ours"))) {
             RaftHandle handle = stock.awaitLeader(Duration.ofSeconds(30));
-            RaftQueue<byte[]> leader = ours.leader().queue("default", PayloadCodec.bytes());
-            RaftQueue<byte[]> follower = ours.follower().queue("default", PayloadCodec.bytes());
+            RaftQueue<byte[]> leader = raftQueue.leader().queue("default", PayloadCodec.bytes());
+            RaftQueue<byte[]> follower = raftQueue.follower().queue("default", PayloadCodec.bytes());
             for (int window : new int[] {1, 64, 256}) {
                 int count = window == 1 ? 2_000 : 60_000;
                 List<Double> ratios = new ArrayList<>();
@@ -44,17 +44,17 @@ final class SendBenchmark {
                 run(window, count, () -> leader.sendAsync(PAYLOAD));
                 run(window, count, () -> follower.sendAsync(PAYLOAD));
                 for (int round = 0; round < ROUNDS; round++) {
-                    double theirs = run(window, count, () -> StockEngine.append(handle, PAYLOAD));
+                    double baseline = run(window, count, () -> StockEngine.append(handle, PAYLOAD));
                     double onLeader = run(window, count, () -> leader.sendAsync(PAYLOAD));
                     double onFollower = run(window, count, () -> follower.sendAsync(PAYLOAD));
-                    ratios.add(onLeader / theirs);
+                    ratios.add(onLeader / baseline);
                     System.out.printf(
                             Locale.ROOT,
                             "in flight %3d: bare engine %7.0f/s, queue on leader %7.0f/s (%.2f x), on follower %7.0f/s%n",
                             window,
-                            theirs,
+                            baseline,
                             onLeader,
-                            onLeader / theirs,
+                            onLeader / baseline,
                             onFollower);
                 }
                 double median = ratios.stream().sorted().toList().get(ratios.size() / 2);

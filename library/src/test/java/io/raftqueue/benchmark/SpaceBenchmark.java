@@ -28,42 +28,42 @@ import org.junit.jupiter.api.io.TempDir;
 final class SpaceBenchmark {
     private static final long MESSAGES = Long.getLong("backlog.messages", 1_000_000);
     private static final long MIB = 1 << 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
 
     @Test
-    void waitingTakenAndOneLeftBehind() throws Exception {
+    void diskUsage() throws Exception {
         try (ClusterProcess cluster = ClusterProcess.cluster(directory, FreePorts.of(3))) {
-            cluster.answer();
-            say("new", directories());
+            cluster.readResponse();
+            report("new", directories());
             cluster.load("send 1 1 100 old");
             cluster.load("take 1 1 old");
 
             cluster.load("send " + MESSAGES + " 256 100");
             List<Long> waiting = directories();
-            say(MESSAGES + " waiting", waiting);
+            report(MESSAGES + " waiting", waiting);
             assertThat(waiting)
                     .allSatisfy(bytes -> assertThat((double) bytes / MESSAGES).isLessThanOrEqualTo(200));
 
             System.out.printf("drained: %s%n", cluster.load("take " + MESSAGES + " 256"));
-            await().atMost(PATIENCE).until(() -> largest() <= 128 * MIB);
-            say("all taken", directories());
+            await().atMost(TIMEOUT).until(() -> largest() <= 128 * MIB);
+            report("all taken", directories());
 
             cluster.load("send 1 1 100 old");
             for (long done = 0; done < MESSAGES; done += MESSAGES / 10) {
                 cluster.load("send " + MESSAGES / 10 + " 256 100");
                 cluster.load("take " + MESSAGES / 10 + " 256");
             }
-            await().atMost(PATIENCE).until(() -> largest() <= 128 * MIB);
-            say("all but one old one taken", directories());
+            await().atMost(TIMEOUT).until(() -> largest() <= 128 * MIB);
+            report("all but one old one taken", directories());
             assertThat(cluster.load("take 1 1 old").calls()).isEqualTo(1);
             cluster.stop();
         }
     }
 
-    private static void say(String when, List<Long> bytes) {
+    private static void report(String when, List<Long> bytes) {
         System.out.printf(
                 "%s: %s MB per node%n",
                 when, bytes.stream().map(b -> b / 1_000_000).toList());
@@ -94,7 +94,7 @@ final class SpaceBenchmark {
     private static long length(Path file) {
         try {
             return Files.size(file);
-        } catch (NoSuchFileException goneMeanwhile) {
+        } catch (NoSuchFileException deleted) {
             return 0;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -30,24 +30,24 @@ final class StartBenchmark {
     Path directory;
 
     @Test
-    void startOfOneNodeAgainstABareOne() throws Exception {
-        List<Double> ours = new ArrayList<>();
+    void startupVersusJGroupsRaft() throws Exception {
+        List<Double> raftQueue = new ArrayList<>();
         List<Double> bare = new ArrayList<>();
         for (int round = 0; round < ROUNDS; round++) {
-            ours.add(run(OneQueue.class, directory.resolve("ours" + round)));
+            raftQueue.add(run(OneQueue.class, directory.resolve("ours" + round)));
             bare.add(run(BareNode.class, directory.resolve("bare" + round)));
         }
         System.out.printf(
                 Locale.ROOT,
                 "process start to end: queue, first message taken %.2f s (%.2f to %.2f); bare engine, first entry committed"
                         + " %.2f s (%.2f to %.2f); ratio of medians %.2f%n",
-                median(ours),
-                ours.stream().mapToDouble(d -> d).min().orElseThrow(),
-                ours.stream().mapToDouble(d -> d).max().orElseThrow(),
+                median(raftQueue),
+                raftQueue.stream().mapToDouble(d -> d).min().orElseThrow(),
+                raftQueue.stream().mapToDouble(d -> d).max().orElseThrow(),
                 median(bare),
                 bare.stream().mapToDouble(d -> d).min().orElseThrow(),
                 bare.stream().mapToDouble(d -> d).max().orElseThrow(),
-                median(ours) / median(bare));
+                median(raftQueue) / median(bare));
     }
 
     private static double median(List<Double> values) {
@@ -57,7 +57,7 @@ final class StartBenchmark {
     /** Returns the seconds until the process prints "done". */
     private static double run(Class<?> main, Path data) throws Exception {
         Files.createDirectories(data);
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -68,7 +68,7 @@ final class StartBenchmark {
                 .start();
         try (var lines = process.inputReader()) {
             assertThat(lines.lines().anyMatch("done"::equals)).isTrue();
-            return (System.nanoTime() - began) / 1e9;
+            return (System.nanoTime() - startNanos) / 1e9;
         } finally {
             process.destroy();
             assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();

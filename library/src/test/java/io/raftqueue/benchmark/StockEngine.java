@@ -96,8 +96,8 @@ final class StockEngine implements AutoCloseable {
         };
     }
 
-    RaftHandle awaitLeader(Duration patience) {
-        Awaitility.await().atMost(patience).until(() -> handles.stream().anyMatch(RaftHandle::isLeader));
+    RaftHandle awaitLeader(Duration timeout) {
+        Awaitility.await().atMost(timeout).until(() -> handles.stream().anyMatch(RaftHandle::isLeader));
         return handles.stream().filter(RaftHandle::isLeader).findFirst().orElseThrow();
     }
 

@@ -33,9 +33,9 @@ final class TakeBenchmark {
                     for (int sent = 0; sent < count; sent += 1_000) {
                         queue.sendAll(Collections.nCopies(1_000, new byte[100]));
                     }
-                    Load.Figures figures = Load.run(window, count, queue::pollAsync);
+                    Load.Stats stats = Load.run(window, count, queue::pollAsync);
                     if (round > 0) { // round 0 is the warm-up
-                        System.out.println("takes, " + window + " in flight: " + figures);
+                        System.out.println("takes, " + window + " in flight: " + stats);
                     }
                 }
             }

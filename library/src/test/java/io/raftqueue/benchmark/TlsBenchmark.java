@@ -33,13 +33,13 @@ final class TlsBenchmark {
                 List<Double> rates = new ArrayList<>();
                 List<Double> costs = new ArrayList<>();
                 for (int round = 0; round <= ROUNDS; round++) {
-                    long began = cpuNanos();
-                    Load.Figures without = Load.run(WINDOW, sizeAndCount[1], () -> plain.sendAsync(payload));
+                    long cpuBefore = cpuNanos();
+                    Load.Stats without = Load.run(WINDOW, sizeAndCount[1], () -> plain.sendAsync(payload));
                     long between = cpuNanos();
-                    Load.Figures with = Load.run(WINDOW, sizeAndCount[1], () -> secure.sendAsync(payload));
+                    Load.Stats with = Load.run(WINDOW, sizeAndCount[1], () -> secure.sendAsync(payload));
                     if (round > 0) { // round 0 is the warm-up
                         rates.add(with.perSecond() / without.perSecond());
-                        costs.add((double) (cpuNanos() - between) / (between - began));
+                        costs.add((double) (cpuNanos() - between) / (between - cpuBefore));
                         System.out.printf("%,6d bytes: without %s; with TLS %s%n", payload.length, without, with);
                     }
                 }
@@ -53,8 +53,8 @@ final class TlsBenchmark {
         }
     }
 
-    private static double median(List<Double> of) {
-        return of.stream().sorted().toList().get(of.size() / 2);
+    private static double median(List<Double> values) {
+        return values.stream().sorted().toList().get(values.size() / 2);
     }
 
     /** Returns the process CPU time, which is less sensitive to machine load than the rates. */

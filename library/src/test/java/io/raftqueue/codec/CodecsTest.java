@@ -45,7 +45,7 @@ class CodecsTest {
     }
 
     @Test
-    void jsonTakesRecordsAndBeans() throws Exception {
+    void jsonRoundTripsRecordsAndBeans() throws Exception {
         assertThat(roundTrip(PayloadCodec.json(Order.class), new Order("A-1", 990)))
                 .isEqualTo(new Order("A-1", 990));
         var bean = new Bean();
@@ -74,22 +74,22 @@ class CodecsTest {
                 "{\"id\":\"A\",\"id\":\"B\",\"cents\":1}",
                 "{\"id\":\"A\",\"cents\":\"many\"}"
             })
-    void jsonRefusesWhatIsNotExactlyTheType(String json) {
+    void jsonRejectsMalformedOrMismatchedInput(String json) {
         assertThatThrownBy(() -> PayloadCodec.json(Order.class).decode(message("application/json", json)))
                 .isInstanceOf(java.io.IOException.class);
     }
 
     @Test
-    void aWorkerOfTheOldReleaseReadsWhatTheNewOneSends() throws Exception {
+    void jsonIgnoresUnknownProperties() throws Exception {
         EncodedMessage newer = message("application/json", "{\"id\":\"A\",\"cents\":1,\"colour\":\"red\"}");
         assertThat(PayloadCodec.json(Order.class).decode(newer)).isEqualTo(new Order("A", 1));
     }
 
     @Test
-    void jsonIsReadWhateverItIsCalled() throws Exception {
+    void jsonIsDecodedRegardlessOfContentType() throws Exception {
         for (String type : List.of("text/plain;charset=UTF-8", "application/octet-stream", "application/json")) {
-            for (String mark : List.of("", "\ufeff")) {
-                assertThat(PayloadCodec.json(Order.class).decode(message(type, mark + "{\"id\":\"A\",\"cents\":1}")))
+            for (String bom : List.of("", "\ufeff")) {
+                assertThat(PayloadCodec.json(Order.class).decode(message(type, bom + "{\"id\":\"A\",\"cents\":1}")))
                         .isEqualTo(new Order("A", 1));
             }
         }
@@ -107,7 +107,7 @@ class CodecsTest {
     }
 
     @Test
-    void jsonWithYourMapperIsAsStrictAsYours() throws Exception {
+    void customMapperControlsStrictness() throws Exception {
         var strict = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         PayloadCodec<Order> codec = JsonCodec.of(Order.class, strict);
         assertThatThrownBy(() -> codec.decode(message("application/json", "{\"id\":\"A\",\"cents\":1,\"more\":2}")))
@@ -117,7 +117,7 @@ class CodecsTest {
     }
 
     @Test
-    void jsonTakesGenericTypes() throws Exception {
+    void jsonSupportsGenericTypes() throws Exception {
         PayloadCodec<List<Order>> codec = JsonCodec.of(new TypeReference<>() {}, new ObjectMapper());
         assertThat(roundTrip(codec, List.of(new Order("A", 1)))).containsExactly(new Order("A", 1));
     }
@@ -129,7 +129,7 @@ class CodecsTest {
     }
 
     @Test
-    void stringsAreNeverRepairedSilently() {
+    void malformedStringsAreRejected() {
         assertThatThrownBy(() -> PayloadCodec.string().encode("half a pair: \ud800"))
                 .isInstanceOf(java.nio.charset.CharacterCodingException.class);
         var broken = new EncodedMessage(7, new byte[] {(byte) 0xc3}, "text/plain", Map.of(), Instant.EPOCH, null);
@@ -140,7 +140,7 @@ class CodecsTest {
     }
 
     @Test
-    void stringsReadTheCharsetThatIsSaid() throws Exception {
+    void stringsUseTheDeclaredCharset() throws Exception {
         var latin = new EncodedMessage(
                 7, new byte[] {(byte) 0xe4}, "text/plain; charset=ISO-8859-1", Map.of(), Instant.EPOCH, null);
         assertThat(PayloadCodec.string().decode(latin)).isEqualTo("ä");
@@ -150,9 +150,9 @@ class CodecsTest {
 
     @Test
     void bytesAreCopied() throws Exception {
-        byte[] mine = {1, 2, 3};
-        EncodedPayload encoded = PayloadCodec.bytes().encode(mine);
-        mine[0] = 9;
+        byte[] original = {1, 2, 3};
+        EncodedPayload encoded = PayloadCodec.bytes().encode(original);
+        original[0] = 9;
         assertThat(encoded.bytes()).containsExactly(1, 2, 3);
         assertThat(roundTrip(PayloadCodec.bytes(), new byte[] {0, -1})).containsExactly(0, -1);
     }

@@ -112,7 +112,7 @@ class JsonCodecTest {
     }
 
     @Test
-    void allPropertiesOfTheRealClassAreSent() throws Exception {
+    void allPropertiesOfTheRuntimeClassAreSent() throws Exception {
         assertThat(json(JsonCodec.of(Order.class), new Express())).isEqualTo("{\"id\":\"A-1\",\"hours\":24}");
         assertThat(logged()).isEmpty();
         assertThat(json(JsonCodec.of(Event.class), new Placed("A-1", 990))).contains("\"cents\":990");
@@ -120,7 +120,7 @@ class JsonCodecTest {
     }
 
     @Test
-    void whatCannotBeReadBackIsSaidOnce() throws Exception {
+    void undeserializableClassIsLoggedOnce() throws Exception {
         JsonCodec<DataClass> codec = JsonCodec.of(DataClass.class);
         assertThat(json(codec, new DataClass("A-1", 0))).isEqualTo("{\"id\":\"A-1\"}");
         json(codec, new DataClass("A-2", 0));
@@ -129,13 +129,13 @@ class JsonCodecTest {
     }
 
     @Test
-    void whatFailsHardWhenItIsReadIsSent() throws Exception {
+    void payloadIsSentEvenIfItsDeserializerThrowsAnError() throws Exception {
         assertThat(json(JsonCodec.of(OnlySent.class), new OnlySent("A-1"))).isEqualTo("{\"id\":\"A-1\"}");
     }
 
     /** Applications that relied on a subclass's extra properties being dropped keep working. */
     @Test
-    void whereTheWholeCannotBeSentOrReadTheDeclaredTypeIsSent() throws Exception {
+    void fallsBackToTheDeclaredType() throws Exception {
         JsonCodec<Order> strict = JsonCodec.of(Order.class, new ObjectMapper());
         assertThat(roundTrip(strict, new Express()).id).isEqualTo("A-1");
         assertThat(json(JsonCodec.of(Order.class), new Broken())).isEqualTo("{\"id\":\"A-1\"}");
@@ -156,7 +156,7 @@ class JsonCodecTest {
     }
 
     @Test
-    void whatIsWrittenIsRead() throws Exception {
+    void extremeValuesRoundTrip() throws Exception {
         var large = new BigInteger("7".repeat(2_000));
         assertThat(roundTrip(JsonCodec.of(BigInteger.class), large)).isEqualTo(large);
         String text = "x".repeat(21_000_000);

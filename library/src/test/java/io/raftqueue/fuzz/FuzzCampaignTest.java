@@ -35,11 +35,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("fuzz")
 class FuzzCampaignTest {
     private static final int SECONDS = Integer.getInteger("fuzz.seconds", 5);
-    private static final int LONGEST_INPUT = 8192;
+    private static final int MAX_INPUT_BYTES = 8192;
     private static final int SEED = Integer.getInteger("fuzz.seed", 0);
     private static final int SECONDS_PER_INPUT = 60;
-    private static final int SECONDS_FOR_START_AND_END = 600;
-    private static final int LINES_OF_A_FINDING = 80;
+    private static final int STARTUP_TIMEOUT_SECONDS = 600;
+    private static final int FINDING_LINES = 80;
     private static final Path FINDINGS = Path.of("target", "fuzz-findings").toAbsolutePath();
 
     static Stream<List<String>> targets() {
@@ -71,23 +71,23 @@ class FuzzCampaignTest {
                 Files.write(file, Fuzzer.inCorpus(names, name, input));
             }
         }
-        Path said = directory.resolve("output");
+        Path outputFile = directory.resolve("output");
         Process jazzer = new ProcessBuilder(command(names, directory, corpus))
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(outputFile.toFile())
                 .start();
         try {
-            assertThat(jazzer.waitFor(SECONDS + (long) SECONDS_FOR_START_AND_END, TimeUnit.SECONDS))
-                    .as("%s terminates: %s", names, finding(said))
+            assertThat(jazzer.waitFor(SECONDS + (long) STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                    .as("%s terminates: %s", names, finding(outputFile))
                     .isTrue();
         } finally {
             jazzer.destroyForcibly().waitFor();
         }
         List<Path> found = keepFindings(String.join("-", names), directory);
         assertThat(jazzer.exitValue())
-                .as("%s found %s:%n%s", names, found, finding(said))
+                .as("%s found %s:%n%s", names, found, finding(outputFile))
                 .isZero();
-        String output = Files.readString(said, StandardCharsets.UTF_8);
+        String output = Files.readString(outputFile, StandardCharsets.UTF_8);
         Matcher done = last("#\\d+\\s+DONE\\s+cov: (\\d+) ft: \\d+ corp: \\d+", output);
         assertThat(Integer.parseInt(done.group(1))).as("coverage of %s", names).isGreaterThan(10);
         System.out.printf("fuzz: %s%n", done.group().replaceAll("\\s+", " "));
@@ -101,7 +101,7 @@ class FuzzCampaignTest {
     }
 
     /** Returns the flags that bound the run: by time, which is not reproducible, or by the number of inputs. */
-    private static List<String> howLong(List<String> names) {
+    private static List<String> limitFlags(List<String> names) {
         if (SEED == 0) {
             return List.of("-max_total_time=" + SECONDS);
         }
@@ -129,8 +129,8 @@ class FuzzCampaignTest {
         command.add("--custom_hook_includes=io.raftqueue.**");
         command.add("--reproducer_path=" + directory);
         command.add("-artifact_prefix=" + directory + "/");
-        command.addAll(howLong(names));
-        command.add("-max_len=" + LONGEST_INPUT);
+        command.addAll(limitFlags(names));
+        command.add("-max_len=" + MAX_INPUT_BYTES);
         command.add("-timeout=" + SECONDS_PER_INPUT);
         command.add("-use_value_profile=1");
         command.add(corpus.toString());
@@ -164,14 +164,14 @@ class FuzzCampaignTest {
     }
 
     /** Returns Jazzer's report of a finding, or the end of its output. */
-    private static String finding(Path said) throws IOException {
-        List<String> lines = Files.readAllLines(said, StandardCharsets.UTF_8);
-        int from = Math.max(0, lines.size() - LINES_OF_A_FINDING);
+    private static String finding(Path outputFile) throws IOException {
+        List<String> lines = Files.readAllLines(outputFile, StandardCharsets.UTF_8);
+        int from = Math.max(0, lines.size() - FINDING_LINES);
         for (int i = lines.size() - 1; i >= 0; i--) {
             if (lines.get(i).startsWith("== Java Exception") || lines.get(i).startsWith("== libFuzzer")) {
                 from = i;
             }
         }
-        return String.join("\n", lines.subList(from, Math.min(lines.size(), from + LINES_OF_A_FINDING)));
+        return String.join("\n", lines.subList(from, Math.min(lines.size(), from + FINDING_LINES)));
     }
 }

@@ -33,12 +33,12 @@ class FuzzRegressionTest {
     @ParameterizedTest
     @MethodSource("names")
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD, unit = TimeUnit.SECONDS)
-    void holds(String name) throws IOException, URISyntaxException {
+    void handlesAllKnownInputs(String name) throws IOException, URISyntaxException {
         FuzzTarget target = FuzzTargets.named(name);
         List<byte[]> known = new ArrayList<>(target.seeds());
         assertThat(known).as("seeds of %s", name).isNotEmpty();
         for (byte[] seed : known) {
-            target.takes(seed); // loads classes before allocation is measured
+            target.accepts(seed); // loads classes before allocation is measured
             assertThat(read(name, target, seed))
                     .as("a seed of %s is accepted", name)
                     .isTrue();

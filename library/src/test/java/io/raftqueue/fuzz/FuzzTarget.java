@@ -14,16 +14,16 @@ public interface FuzzTarget {
      * Parses the input. Returns true if it was accepted and the result matches it, and false if it was rejected in the
      * documented way. Any exception is a finding.
      */
-    boolean takes(byte[] input);
+    boolean accepts(byte[] input);
 
     /** The allocation limit for one parse: a length field must not be trusted before its bytes have been read. */
-    default long mostAllocated(int length) {
+    default long maxAllocatedBytes(int length) {
         return (1L << 20) + 256L * length;
     }
 
     /** A target for a canonical format: decoding and encoding must reproduce the input. */
     static FuzzTarget codec(
-            List<byte[]> seeds, UnaryOperator<byte[]> readAndWrite, Class<? extends RuntimeException> refusal) {
+            List<byte[]> seeds, UnaryOperator<byte[]> roundTrip, Class<? extends RuntimeException> rejection) {
         return new FuzzTarget() {
             @Override
             public List<byte[]> seeds() {
@@ -31,20 +31,20 @@ public interface FuzzTarget {
             }
 
             @Override
-            public boolean takes(byte[] input) {
-                byte[] again;
+            public boolean accepts(byte[] input) {
+                byte[] encoded;
                 try {
-                    again = readAndWrite.apply(input);
+                    encoded = roundTrip.apply(input);
                 } catch (RuntimeException e) {
-                    if (refusal.isInstance(e)) {
+                    if (rejection.isInstance(e)) {
                         return false;
                     }
                     throw e;
                 }
-                if (!Arrays.equals(again, input)) {
+                if (!Arrays.equals(encoded, input)) {
                     HexFormat hex = HexFormat.of();
                     throw new AssertionError(
-                            hex.formatHex(input) + " was accepted, but encodes as " + hex.formatHex(again));
+                            hex.formatHex(input) + " was accepted, but encodes as " + hex.formatHex(encoded));
                 }
                 return true;
             }

@@ -15,7 +15,7 @@ import java.util.zip.CRC32C;
 public final class Fuzzer {
     static final String TARGETS = "fuzz.targets";
 
-    private static final int READINGS = 3;
+    private static final int ATTEMPTS = 3;
 
     private static final List<Running> RUNNING = new ArrayList<>();
 
@@ -40,7 +40,7 @@ public final class Fuzzer {
                     .seeds()
                     .forEach(
                             running.target
-                                    ::takes); // loads classes, so that this is not counted as the input's allocation
+                                    ::accepts); // loads classes, so that this is not counted as the input's allocation
             RUNNING.add(running);
         }
     }
@@ -85,18 +85,18 @@ public final class Fuzzer {
     /** Parses the input within the target's allocation limit; returns whether it was accepted. */
     static boolean read(FuzzTarget target, byte[] input) {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long most = target.mostAllocated(input.length);
-        for (int reading = 1; ; reading++) {
+        long limit = target.maxAllocatedBytes(input.length);
+        for (int attempt = 1; ; attempt++) {
             long before = threads.getCurrentThreadAllocatedBytes();
-            boolean taken = target.takes(input);
+            boolean accepted = target.accepts(input);
             long allocated = threads.getCurrentThreadAllocatedBytes() - before;
-            if (allocated <= most) {
-                return taken;
+            if (allocated <= limit) {
+                return accepted;
             }
             // The first attempt may load and instrument classes; only the input's own allocation recurs.
-            if (reading == READINGS) {
+            if (attempt == ATTEMPTS) {
                 throw new AssertionError(
-                        "reading " + input.length + " bytes allocated " + allocated + ", over " + most);
+                        "reading " + input.length + " bytes allocated " + allocated + ", over " + limit);
             }
         }
     }

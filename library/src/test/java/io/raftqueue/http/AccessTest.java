@@ -104,7 +104,7 @@ class AccessTest {
         http = HttpAdapter.builder(node).address("localhost:0").access(file).start();
     }
 
-    private RawHttp.Answer request(String token, String line, String body, String... headers) throws IOException {
+    private RawHttp.RawResponse request(String token, String line, String body, String... headers) throws IOException {
         List<String> all = new ArrayList<>(List.of(headers));
         if (token != null) {
             all.add("Authorization: Bearer " + token);
@@ -127,7 +127,7 @@ class AccessTest {
      * reasons.
      */
     @Test
-    void everyRouteAsksForItsRole() throws IOException {
+    void everyRouteRequiresItsRole() throws IOException {
         var tokens = new TreeMap<ClientRole, String>();
         for (ClientRole role : ClientRole.values()) {
             tokens.put(role, token(role.word() + "er", role.word()));
@@ -142,10 +142,10 @@ class AccessTest {
                     .as("%s without a token", line)
                     .isEqualTo(!word.equals("anybody"));
             for (ClientRole role : ClientRole.values()) {
-                boolean may = needed == null || role == needed || role == ClientRole.ADMIN;
+                boolean allowed = needed == null || role == needed || role == ClientRole.ADMIN;
                 assertThat(request(tokens.get(role), line, body).status() != 403)
                         .as("%s with role %s", line, role)
-                        .isEqualTo(may);
+                        .isEqualTo(allowed);
             }
         }
     }
@@ -161,10 +161,10 @@ class AccessTest {
     }
 
     @Test
-    void aRefusalSaysWhatIsNeeded() throws IOException {
+    void rejectionNamesTheRequiredRole() throws IOException {
         String shop = token("shop", "send", "orders*");
         serve();
-        RawHttp.Answer none = request(null, "POST /queues/orders/messages", "hello");
+        RawHttp.RawResponse none = request(null, "POST /queues/orders/messages", "hello");
         assertThat(none.status()).isEqualTo(401);
         assertThat(none.head())
                 .anyMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("www-authenticate: basic"))
@@ -172,7 +172,7 @@ class AccessTest {
         assertThat(none.text()).contains("urn:raftqueue:not-applied:no-token", "queue token NAME send");
         assertThat(request("rq_wrong", "POST /queues/orders/messages", "hello").text())
                 .contains("this token is not in the access file");
-        RawHttp.Answer other = request(shop, "POST /queues/mails/messages", "hello");
+        RawHttp.RawResponse other = request(shop, "POST /queues/mails/messages", "hello");
         assertThat(other.status()).isEqualTo(403);
         assertThat(other.text())
                 .contains("needs role send for queue \\\"mails\\\", and client shop has only: send orders*");
@@ -183,7 +183,7 @@ class AccessTest {
 
     /** Basic authentication, as {@code curl -u} and browsers send it. */
     @Test
-    void aTokenIsAlsoAPassword() throws IOException {
+    void tokenWorksAsBasicPassword() throws IOException {
         String shop = token("shop", "send");
         serve();
         for (String login : List.of("shop:" + shop, "anybody:" + shop, ":" + shop, shop + ":", shop)) {
@@ -197,7 +197,7 @@ class AccessTest {
     }
 
     @Test
-    void strangersHearOnlyWhetherTheNodeIsWell() throws IOException {
+    void unauthenticatedClientsSeeOnlyBasicHealth() throws IOException {
         String ops = token("ops", "browse");
         serve();
         assertThat(request(null, "GET /livez", null).text()).isEqualTo("ok\n");
@@ -209,7 +209,7 @@ class AccessTest {
 
     /** Any host name is allowed, because a page served under another name has no token. */
     @Test
-    void aBrowserLogsInUnderAnyNameButNotForPagesOfOthers() throws IOException {
+    void authenticatedBrowserMayUseAnyHostButNotCrossSite() throws IOException {
         String ops = token("ops", "admin");
         serve();
         String[] browser = {"Host: queue1.internal:3000", "User-Agent: Mozilla/5.0", "Accept-Language: de"};
@@ -223,14 +223,14 @@ class AccessTest {
 
     /** nginx rewrites Host by default, so the browser's Sec-Fetch-Site takes precedence. */
     @Test
-    void theOwnPageWorksBehindAProxyThatChangesTheHost() throws IOException {
+    void webUiWorksBehindProxyThatRewritesHost() throws IOException {
         String ops = token("ops", "admin");
         serve();
         String origin = "Origin: https://queue.example";
         assertThat(request(ops, "PUT /queues/mails", "{}", origin, "Sec-Fetch-Site: same-origin")
                         .status())
                 .isEqualTo(201);
-        RawHttp.Answer unknown = request(ops, "PUT /queues/mails", "{}", origin);
+        RawHttp.RawResponse unknown = request(ops, "PUT /queues/mails", "{}", origin);
         assertThat(unknown.status()).isEqualTo(403);
         assertThat(unknown.text()).contains("the proxy in front of this server must forward the Host header");
     }
@@ -258,13 +258,13 @@ class AccessTest {
     }
 
     @Test
-    void aClientThatAsksTooOftenHearsWhenToAskAgain() throws IOException {
+    void rateLimitedClientGetsRetryAfter() throws IOException {
         String shop = token("shop", "send", "rate=2/m");
         serve();
         assertThat(request(shop, "POST /send", "{}").status()).isEqualTo(201);
-        RawHttp.Answer soon = request(shop, "POST /send", "{}");
-        assertThat(soon.status()).isEqualTo(429);
-        assertThat(Integer.parseInt(soon.header("Retry-After"))).isBetween(25, 30);
+        RawHttp.RawResponse limited = request(shop, "POST /send", "{}");
+        assertThat(limited.status()).isEqualTo(429);
+        assertThat(Integer.parseInt(limited.header("Retry-After"))).isBetween(25, 30);
         assertThat(request(shop, "GET /livez", null).status())
                 .as("a probe with a token")
                 .isEqualTo(200);
@@ -273,21 +273,21 @@ class AccessTest {
     /** A message sent after the token is revoked goes to another client. */
     @Test
     @Tag("slow")
-    void aTokenThatIsTakenAwayEndsItsWait() throws Exception {
+    void revokingTokenEndsItsLongPoll() throws Exception {
         String worker = token("worker", "receive");
         String other = token("other", "receive");
         serve();
         orders.send("first");
         assertThat(orders.poll()).isEqualTo("first");
         for (String verb : List.of("receive", "lease")) {
-            var waiting = CompletableFuture.supplyAsync(() -> answer(worker, verb));
-            var staying = CompletableFuture.supplyAsync(() -> answer(other, verb));
-            await().until(() -> http.underWay() == 2);
+            var waiting = CompletableFuture.supplyAsync(() -> longPoll(worker, verb));
+            var staying = CompletableFuture.supplyAsync(() -> longPoll(other, verb));
+            await().until(() -> http.inFlightCount() == 2);
             String before = Files.readString(file);
             Files.writeString(file, before.replaceFirst("worker", "# worker"));
-            RawHttp.Answer ended = waiting.get();
-            assertThat(ended.status()).isEqualTo(401);
-            assertThat(ended.text()).contains("revoked");
+            RawHttp.RawResponse revoked = waiting.get();
+            assertThat(revoked.status()).isEqualTo(401);
+            assertThat(revoked.text()).contains("revoked");
             assertThat(staying).isNotDone();
             orders.send("for the other");
             assertThat(staying.get().text()).contains("for the other");
@@ -299,7 +299,7 @@ class AccessTest {
 
     /** A node may spend minutes writing a snapshot before the first chunk. */
     @Test
-    void aTokenThatIsTakenAwayGetsNoBackup() throws Exception {
+    void revokedTokenGetsNoBackup() throws Exception {
         String ops = token("ops", "admin");
         var snapshot = new CountDownLatch(1);
         var slow = (RaftNode) Proxy.newProxyInstance(
@@ -318,11 +318,11 @@ class AccessTest {
             }
         });
         try {
-            await().until(() -> http.underWay() == 1);
+            await().until(() -> http.inFlightCount() == 1);
             Files.writeString(file, "# nobody\n");
-            RawHttp.Answer ended = backup.get(20, TimeUnit.SECONDS);
-            assertThat(ended.status()).isEqualTo(401);
-            assertThat(ended.text()).contains("revoked");
+            RawHttp.RawResponse revoked = backup.get(20, TimeUnit.SECONDS);
+            assertThat(revoked.status()).isEqualTo(401);
+            assertThat(revoked.text()).contains("revoked");
         } finally {
             snapshot.countDown();
         }
@@ -330,25 +330,25 @@ class AccessTest {
 
     /** A FIFO simulates the stalled disk: opening it blocks until there is a writer. */
     @Test
-    void aDiskThatHangsHoldsUpOneThreadAlone() throws Exception {
+    void stalledDiskBlocksOnlyOneThread() throws Exception {
         serve();
         Path pipe = Files.createFile(file.resolveSibling("pipe"));
-        var guard = new AccessControl(new CurrentAccess(pipe), null, false);
+        var accessControl = new AccessControl(new CurrentAccess(pipe), null, false);
         Files.delete(pipe);
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
-        var hangs = CompletableFuture.runAsync(() -> guard.look(node));
+        var stalled = CompletableFuture.runAsync(() -> accessControl.refresh(node));
         try {
-            await().pollDelay(Duration.ofMillis(500)).until(() -> !hangs.isDone());
-            CompletableFuture.runAsync(() -> guard.look(node)).get(20, TimeUnit.SECONDS);
-            assertThat(hangs).isNotDone();
+            await().pollDelay(Duration.ofMillis(500)).until(() -> !stalled.isDone());
+            CompletableFuture.runAsync(() -> accessControl.refresh(node)).get(20, TimeUnit.SECONDS);
+            assertThat(stalled).isNotDone();
         } finally {
             Files.writeString(pipe, "# nobody\n");
         }
     }
 
     @Test
-    void whatOperatorsDoAndWhoIsRefusedIsWrittenDown() throws IOException {
+    void adminActionsAndRejectionsAreAudited() throws IOException {
         String ops = token("ops", "admin");
         String shop = token("shop", "send");
         serve();
@@ -370,10 +370,10 @@ class AccessTest {
                         .isEqualTo(403);
             }
             Files.writeString(file, "node04 refused\n");
-            var told = new ArrayList<String>();
+            var lines = new ArrayList<String>();
             await().until(() ->
-                    told.addAll(audit.told()) && told.stream().anyMatch(line -> line.contains("access file")));
-            assertThat(told)
+                    lines.addAll(audit.drain()) && lines.stream().anyMatch(line -> line.contains("access file")));
+            assertThat(lines)
                     .startsWith(
                             "INFO ops from 127.0.0.1: PUT /queues/orders 204 {\"maxMessages\":\\u000a9}",
                             "INFO ops from 127.0.0.1: DELETE /queues/orders/messages?timeout=5s 200",
@@ -383,7 +383,7 @@ class AccessTest {
         }
     }
 
-    private RawHttp.Answer answer(String token, String verb) {
+    private RawHttp.RawResponse longPoll(String token, String verb) {
         try {
             return request(token, "POST /queues/orders/" + verb + "?wait=60s", "");
         } catch (IOException e) {

@@ -57,11 +57,11 @@ class BackupRouteTest {
     }
 
     @Test
-    void aWholeBackupArrives() throws Exception {
+    void completeBackupIsStreamed() throws Exception {
         send(5);
-        HttpResponse<InputStream> answer = get();
-        assertThat(answer.statusCode()).isEqualTo(200);
-        BackupReader.Content content = BackupReader.check(answer.body());
+        HttpResponse<InputStream> response = get();
+        assertThat(response.statusCode()).isEqualTo(200);
+        BackupReader.Content content = BackupReader.check(response.body());
         assertThat(content.messages()).isEqualTo(5);
         assertThat(content.origin().clock()).isNotNull();
         var written = new ByteArrayOutputStream();
@@ -70,7 +70,7 @@ class BackupRouteTest {
     }
 
     @Test
-    void oneAtATimeAndTheNextWhenAClientLeft() throws Exception {
+    void secondBackupIsRejectedUntilFirstClientDisconnects() throws Exception {
         send(8);
         try (InputStream slow = get().body()) {
             assertThat(slow.read()).isPositive();
@@ -80,7 +80,7 @@ class BackupRouteTest {
     }
 
     @Test
-    void aServerThatClosesCutsItOff() throws Exception {
+    void shutdownTruncatesBackup() throws Exception {
         send(8);
         InputStream slow = get().body();
         assertThat(slow.read()).isPositive();

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** The locally installed Chromium in headless mode, restricted to localhost. */
 final class Chromium implements AutoCloseable {
     /** Generous, because the machine runs other tests too. */
-    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
 
     /** The URL of every request of every page. */
     final List<String> requests = new CopyOnWriteArrayList<>();
@@ -40,13 +40,13 @@ final class Chromium implements AutoCloseable {
 
     Chromium() {
         Path program = Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .map(folder -> Path.of(folder, "chromium"))
+                .map(directory -> Path.of(directory, "chromium"))
                 .filter(Files::isExecutable)
                 .findFirst()
                 .orElseGet(() -> Prerequisites.missing("chromium on the PATH"));
         playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
-        PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
+        PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
         browser = playwright
                 .chromium()
                 .launch(new BrowserType.LaunchOptions()
@@ -68,7 +68,7 @@ final class Chromium implements AutoCloseable {
      * Opens a page with its Content Security Policy bypassed, so that {@link #accessibilityViolations} can inject its
      * script.
      */
-    Page openToCheck(String url, int width, ColorScheme colors) {
+    Page openWithoutCsp(String url, int width, ColorScheme colors) {
         return open(
                 url,
                 new Browser.NewContextOptions()
@@ -79,7 +79,7 @@ final class Chromium implements AutoCloseable {
 
     private Page open(String url, Browser.NewContextOptions options) {
         BrowserContext context = browser.newContext(options);
-        context.setDefaultTimeout(PATIENCE_MILLIS);
+        context.setDefaultTimeout(TIMEOUT_MILLIS);
         context.onRequest(request -> requests.add(request.url()));
         Page page = context.newPage();
         page.onPageError(errors::add);
@@ -110,7 +110,7 @@ final class Chromium implements AutoCloseable {
     }
 
     /** Returns the serious and critical accessibility violations that axe-core finds. */
-    static List<?> serious(Page page) {
+    static List<?> accessibilityViolations(Page page) {
         try (InputStream script = Chromium.class.getResourceAsStream("/axe.min.js")) {
             page.evaluate(new String(Objects.requireNonNull(script).readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {

@@ -46,34 +46,36 @@ class ClientAccessTest {
     }
 
     @Test
-    void eachRoleOpensItsPart() throws Exception {
+    void eachRoleAllowsOnlyItsOperations() throws Exception {
         String sends = AccessFile.addToken(file, "shop", List.of("send", "orders"));
         String receives = AccessFile.addToken(file, "worker", List.of("receive", "orders"));
         http = HttpAdapter.builder(node).address("localhost:0").access(file).start();
         try (RaftQueueClient shop = client(sends);
                 RaftQueueClient worker = client(receives);
-                RaftQueueClient stranger = client("rq_of_another_cluster")) {
+                RaftQueueClient unauthenticated = client("rq_of_another_cluster")) {
             RaftQueue<String> out = shop.queue("orders", PayloadCodec.string());
             assertThat(out.send("a")).isEqualTo(1);
-            refused(out::poll);
-            refused(out::take);
-            refused(out::size);
-            refused(out::peek);
-            refused(out::purge);
-            refused(() -> out.configure(settings -> QueueSettings.DEFAULTS.maxMessages(1)));
-            refused(() -> shop.queue("mails", PayloadCodec.string()).send("b"));
+            assertForbidden(out::poll);
+            assertForbidden(out::take);
+            assertForbidden(out::size);
+            assertForbidden(out::peek);
+            assertForbidden(out::purge);
+            assertForbidden(() -> out.configure(settings -> QueueSettings.DEFAULTS.maxMessages(1)));
+            assertForbidden(() -> shop.queue("mails", PayloadCodec.string()).send("b"));
 
             RaftQueue<String> in = worker.queue("orders", PayloadCodec.string());
             assertThat(in.size()).isEqualTo(1);
-            refused(() -> worker.queue("mails", PayloadCodec.string()).take());
+            assertForbidden(() -> worker.queue("mails", PayloadCodec.string()).take());
             assertThat(in.take()).as("although another queue is forbidden").isEqualTo("a");
             assertThat(in.poll()).isNull();
-            refused(() -> in.send("b"));
+            assertForbidden(() -> in.send("b"));
             assertThat(worker.queues()).extracting(QueueStats::name).doesNotContain("mails");
 
-            refused(() -> stranger.queue("orders", PayloadCodec.string()).send("c"));
-            refused(() -> stranger.queue("orders", PayloadCodec.string()).take());
-            refused(() -> stranger.awaitReady(Duration.ofSeconds(5)));
+            assertForbidden(
+                    () -> unauthenticated.queue("orders", PayloadCodec.string()).send("c"));
+            assertForbidden(
+                    () -> unauthenticated.queue("orders", PayloadCodec.string()).take());
+            assertForbidden(() -> unauthenticated.awaitReady(Duration.ofSeconds(5)));
         }
         assertThat(node.queueStats("orders").sent()).isEqualTo(1);
     }
@@ -82,7 +84,7 @@ class ClientAccessTest {
         void run() throws Exception;
     }
 
-    private static void refused(Call call) {
+    private static void assertForbidden(Call call) {
         assertThatThrownBy(call::run).isInstanceOf(NotAllowedException.class);
     }
 }

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(60)
 class ClientInServiceTest {
-    private static final Duration SOON = Duration.ofMillis(300);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     @TempDir
     static Path directory;
@@ -66,16 +66,16 @@ class ClientInServiceTest {
         return TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
     }
 
-    private static RaftQueueClientBuilder known() {
+    private static RaftQueueClientBuilder authenticated() {
         return client().tls(Tls.trust(authority(Https.AUTHORITY))).token(token);
     }
 
     /** Retries, because the cause is not known until the first connection attempt has failed. */
-    private static void assertNothingIsSent(RaftQueueClientBuilder builder, String... why) {
-        try (RaftQueueClient client = builder.timeout(SOON).open()) {
+    private static void assertNothingIsSent(RaftQueueClientBuilder builder, String... fragments) {
+        try (RaftQueueClient client = builder.timeout(SHORT_TIMEOUT).open()) {
             await().untilAsserted(() -> assertThatThrownBy(() -> orders(client).send("one"))
                     .isInstanceOf(NoLeaderException.class)
-                    .hasMessageContainingAll(why));
+                    .hasMessageContainingAll(fragments));
         }
     }
 
@@ -84,7 +84,7 @@ class ClientInServiceTest {
     }
 
     @Test
-    void serversThatNoVariableNames() {
+    void serverListRejectsNullAndAcceptsSeparators() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> RaftQueueClient.builder().to((String) null))
                 .withMessageContaining("null");
@@ -95,14 +95,14 @@ class ClientInServiceTest {
     }
 
     @Test
-    void aServerWhoseCertificateIsNotTrusted() {
+    void untrustedCertificateIsExplained() {
         assertNothingIsSent(client(), "untrusted CA", "Tls.trust");
         assertNothingIsSent(
                 client().tls(Tls.trust(authority(new TestAuthority("others")))), "untrusted CA", "Tls.trust");
     }
 
     @Test
-    void aServerWithoutHttps() {
+    void serverWithoutHttpsIsExplained() {
         try (HttpAdapter plain =
                 HttpAdapter.builder(node).address("localhost:0").start()) {
             assertNothingIsSent(RaftQueueClient.builder().to("https://" + plain.address()), "http://");
@@ -110,7 +110,7 @@ class ClientInServiceTest {
     }
 
     @Test
-    void aTokenThatIsMissing() {
+    void missingTokenIsExplained() {
         try (RaftQueueClient client =
                 client().tls(Tls.trust(authority(Https.AUTHORITY))).open()) {
             assertThatThrownBy(() -> client.awaitReady(Duration.ofSeconds(30)))
@@ -124,9 +124,9 @@ class ClientInServiceTest {
      * For example, a file with two tokens. The JDK would put them into an exception message, and thus into the logs.
      */
     @Test
-    void aTokenThatIsNoneStaysSecret() {
+    void malformedTokenIsNotLeaked() {
         try (RaftQueueClient client =
-                client().token(token + "\n" + token).timeout(SOON).open()) {
+                client().token(token + "\n" + token).timeout(SHORT_TIMEOUT).open()) {
             assertThatThrownBy(() -> orders(client).send("one"))
                     .isInstanceOf(NoLeaderException.class)
                     .hasMessageContaining("contains whitespace")
@@ -135,15 +135,15 @@ class ClientInServiceTest {
     }
 
     @Test
-    void aQueueThatTheTokenDoesNotHave() {
-        try (RaftQueueClient client = known().open();
+    void forbiddenQueueIsNamed() {
+        try (RaftQueueClient client = authenticated().open();
                 var log = new LoggedLines("io.raftqueue")) {
             RaftQueue<String> misspelt = client.queue("ordres", PayloadCodec.string());
             assertThatThrownBy(misspelt::take)
                     .isInstanceOf(NotAllowedException.class)
                     .hasMessageContaining("ordres");
             try (Worker worker = misspelt.subscribe(1, delivery -> {})) {
-                await().untilAsserted(() -> assertThat(log.told())
+                await().untilAsserted(() -> assertThat(log.drain())
                         .anyMatch(line -> line.startsWith("WARN") && line.contains("ordres") && line.contains("role")));
                 assertThat(worker.running()).isZero();
             }
@@ -151,20 +151,20 @@ class ClientInServiceTest {
     }
 
     @Test
-    void aWorkerWhoseServerIsNotThere() {
+    void workerWarnsWhenServerIsDown() {
         try (var log = new LoggedLines("io.raftqueue");
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to("localhost:" + FreePorts.one())
                         .open();
                 Worker worker = orders(client).subscribe(1, delivery -> {})) {
-            await().untilAsserted(() -> assertThat(log.told())
+            await().untilAsserted(() -> assertThat(log.drain())
                     .anyMatch(line -> line.startsWith("WARN") && line.contains("onnection refused")));
             assertThat(worker.running()).isZero();
         }
     }
 
     private static void workAndClose() {
-        try (RaftQueueClient client = known().open()) {
+        try (RaftQueueClient client = authenticated().open()) {
             orders(client).subscribe(1, delivery -> {}); // long-polls for longer than this test's timeout
             orders(client).send("one");
         }
@@ -173,7 +173,7 @@ class ClientInServiceTest {
     /** A leaked thread would keep an application server from unloading the classes of an old release. */
     @Test
     @Tag("campaign")
-    void aClosedClientLeavesNoThread() {
+    void closedClientLeaksNoThreads() {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         workAndClose();
         await().atMost(Duration.ofSeconds(15)).untilAsserted(() -> {

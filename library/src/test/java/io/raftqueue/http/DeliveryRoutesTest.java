@@ -3,7 +3,7 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DeliveryRoutesTest {
     private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
 
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture lone = new SingleNodeFixture();
     private HttpAdapter http;
 
     @BeforeEach
@@ -39,7 +39,7 @@ class DeliveryRoutesTest {
         lone.close();
     }
 
-    private RawHttp.Answer request(String line, String body) throws IOException {
+    private RawHttp.RawResponse request(String line, String body) throws IOException {
         return RawHttp.once(
                 http.address(),
                 line + " HTTP/1.1",
@@ -48,21 +48,21 @@ class DeliveryRoutesTest {
     }
 
     private String lease() throws IOException {
-        RawHttp.Answer answer = request("POST /queues/orders/lease?lease=5m", "");
-        assertThat(answer.status()).isEqualTo(200);
-        Matcher receipt = RECEIPT.matcher(answer.text());
-        assertThat(receipt.find()).as(answer.text()).isTrue();
+        RawHttp.RawResponse response = request("POST /queues/orders/lease?lease=5m", "");
+        assertThat(response.status()).isEqualTo(200);
+        Matcher receipt = RECEIPT.matcher(response.text());
+        assertThat(receipt.find()).as(response.text()).isTrue();
         return receipt.group(1);
     }
 
-    private int settle(String receipt, String how) throws IOException {
-        return request("POST /queues/orders/deliveries/" + receipt + "/" + how, "")
+    private int settle(String receipt, String action) throws IOException {
+        return request("POST /queues/orders/deliveries/" + receipt + "/" + action, "")
                 .status();
     }
 
     @Test
     void aMessageIsLeasedAndAcknowledged() throws IOException {
-        RawHttp.Answer leased = request("POST /queues/orders/lease?max=2", "");
+        RawHttp.RawResponse leased = request("POST /queues/orders/lease?max=2", "");
         assertThat(leased.text()).contains("\"payload\":\"a\",\"receipt\":\"", "\"deliveryCount\":1},{\"id\":\"2\"");
         assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
         assertThat(request("GET /queues/orders/messages?state=leased", null).text())
@@ -77,7 +77,7 @@ class DeliveryRoutesTest {
         String second = receipts.group(1);
         assertThat(settle(first, "ack")).isEqualTo(204);
         assertThat(settle(first, "ack")).as("a retry after a lost response").isEqualTo(204);
-        lone.replica.passTime(Duration.ofHours(1));
+        lone.replica.advanceTime(Duration.ofHours(1));
         lease();
         assertThat(settle(second, "ack"))
                 .as("it was redelivered to another worker")
@@ -90,7 +90,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void aPoisonMessageIsFoundReadAndPutBack() throws IOException {
+    void poisonMessageIsInspectedAndRequeued() throws IOException {
         assertThat(request("PUT /queues/orders", "{\"maxDeliveries\":1}").status())
                 .isEqualTo(204);
         assertThat(settle(lease(), "nack?error=no%20such%20customer")).isEqualTo(204);
@@ -106,7 +106,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void deadLettersAreRemovedAlone() throws IOException {
+    void purgingDeadLettersKeepsOtherMessages() throws IOException {
         assertThat(settle(lease(), "reject")).isEqualTo(204);
         assertThat(request("DELETE /queues/orders/messages?state=dead", null).text())
                 .isEqualTo("{\"purged\":1}\n");
@@ -114,7 +114,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void anAckMaySendInTheSameStep() throws IOException {
+    void ackSendsAtomically() throws IOException {
         String receipt = lease();
         String sends = "{\"sends\":[{\"queue\":\"mails\",\"payload\":{\"to\":\"x\"}}]}";
         String ack = "POST /queues/orders/deliveries/" + receipt + "/ack";
@@ -127,7 +127,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void aKeyMakesARepeatedSendTheSameMessage() throws IOException {
+    void idempotencyKeyDeduplicatesSends() throws IOException {
         for (int i = 0; i < 2; i++) {
             assertThat(RawHttp.once(
                                     http.address(),
@@ -151,7 +151,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void whatAClientSaysTooOftenOrAtTooGreatLengthCostsLittle() throws IOException {
+    void repeatedOrOversizedFieldsAreHandledCheaply() throws IOException {
         String headers =
                 IntStream.range(0, 100_000).mapToObj(i -> "\"" + i + "\":\"\"").collect(Collectors.joining(","));
         assertThat(request(
@@ -171,7 +171,7 @@ class DeliveryRoutesTest {
 
     @Test
     void allHeadersOfAMessageAreKept() throws IOException {
-        RawHttp.Answer sent = RawHttp.once(
+        RawHttp.RawResponse sent = RawHttp.once(
                 http.address(),
                 "POST /queues/orders/messages HTTP/1.1",
                 List.of("Message-Header: source=shop", "Message-Header: trace=7"),
@@ -183,7 +183,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void whatIsNotBegunOrFailsComesBack() throws IOException {
+    void releasedAndNackedMessagesAreRedelivered() throws IOException {
         String receipt = lease();
         assertThat(settle(receipt, "extend?lease=1h")).isEqualTo(204);
         assertThat(settle(receipt, "release")).isEqualTo(204);
@@ -193,23 +193,23 @@ class DeliveryRoutesTest {
         assertThat(request("PUT /queues/orders", "{\"retryDelay\":\"1h\",\"maxRetryDelay\":\"1h\"}")
                         .status())
                 .isEqualTo(204);
-        for (String how : List.of("nack", "nack?error=no%20such%20customer")) {
-            assertThat(settle(lease(), how)).isEqualTo(204);
-            lone.replica.passTime(Duration.ofMinutes(40));
+        for (String action : List.of("nack", "nack?error=no%20such%20customer")) {
+            assertThat(settle(lease(), action)).isEqualTo(204);
+            lone.replica.advanceTime(Duration.ofMinutes(40));
             assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
-            lone.replica.passTime(Duration.ofMinutes(20));
+            lone.replica.advanceTime(Duration.ofMinutes(20));
         }
     }
 
     @Test
-    void whoeverLooksFurtherSaysFromWhere() throws IOException {
+    void browseStartsAtFromId() throws IOException {
         assertThat(request("GET /queues/orders/messages?from=2", null).text())
                 .contains("\"id\":\"2\"")
                 .doesNotContain("\"id\":\"1\"");
     }
 
     @Test
-    void aPausedQueueGivesNothing() throws IOException {
+    void pausedQueueDeliversNothing() throws IOException {
         assertThat(request("PUT /queues/orders", "{\"paused\":true}").status()).isEqualTo(204);
         assertThat(request("POST /queues/orders/lease", "").status()).isEqualTo(204);
         assertThat(request("POST /queues/orders/receive", "").status()).isEqualTo(204);
@@ -218,7 +218,7 @@ class DeliveryRoutesTest {
     }
 
     @Test
-    void aClientThatHungUpHoldsNothing() throws Exception {
+    void disconnectedClientHoldsNoLease() throws Exception {
         lone.queue().purge();
         try (RawHttp waiting = new RawHttp(http.address())) {
             waiting.write(
@@ -246,10 +246,10 @@ class DeliveryRoutesTest {
         "GET /queues/orders/messages?state=lost,400",
         "DELETE /queues/orders/messages?state=ready,400"
     })
-    void whatIsNotThereOrNotKnown(String line, int status) throws IOException {
-        RawHttp.Answer answer = request(line, line.startsWith("POST") ? "" : null);
-        assertThat(answer.status()).as(answer.text()).isEqualTo(status);
-        assertThat(answer.header("Content-Type")).isEqualTo("application/problem+json");
+    void invalidRequestsAreRejected(String line, int status) throws IOException {
+        RawHttp.RawResponse response = request(line, line.startsWith("POST") ? "" : null);
+        assertThat(response.status()).as(response.text()).isEqualTo(status);
+        assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(lone.queue().size()).isEqualTo(2);
     }
 }

@@ -84,16 +84,16 @@ class ErrorTableTest {
 
     @ParameterizedTest
     @MethodSource("exceptions")
-    void anExceptionAdvisesWhatItsRowsSay(RaftQueueException exception) throws IOException {
+    void retryAdviceMatchesTable(RaftQueueException exception) throws IOException {
         String name = "`" + exception.getClass().getSimpleName() + "`";
-        List<Row> own = rows.stream()
+        List<Row> matching = rows.stream()
                 .filter(row -> row.exception().startsWith(name))
                 .filter(row -> !(exception instanceof CodecException codec)
                         || row.exception().contains(codec.undecoded() == null ? "without" : "with `"))
                 .toList();
 
-        assertThat(own).isNotEmpty();
-        for (Row row : own) {
+        assertThat(matching).isNotEmpty();
+        for (Row row : matching) {
             switch (exception.retry()) {
                 case NOT_APPLIED -> assertThat(row.retry()).startsWith("is safe");
                 case USELESS -> assertThat(row.retry()).startsWith("is useless");
@@ -106,7 +106,7 @@ class ErrorTableTest {
     }
 
     @Test
-    void everyExceptionIsThere() throws IOException {
+    void everyExceptionIsCovered() throws IOException {
         Set<String> tried = exceptions()
                 .map(exception -> exception.getClass().getSimpleName() + ".java")
                 .collect(Collectors.toSet());
@@ -119,27 +119,30 @@ class ErrorTableTest {
     }
 
     @Test
-    void everyAnswerIsThere() throws IOException {
+    void everyProblemIsListed() throws IOException {
         for (Problem problem : Problem.values()) {
-            Response answer = problem.answer("");
-            String written = problem(answer);
-            List<Row> own = rows.stream()
+            Response response = problem.response("");
+            String written = problem(response);
+            List<Row> matching = rows.stream()
                     .filter(row -> row.problems().contains(written))
                     .toList();
-            assertThat(own).as("rows of %s", written).isNotEmpty();
-            assertThat(own).allMatch(row -> row.applied().equals("perhaps") == Problem.leavesOpen(answer.status()));
+            assertThat(matching).as("rows of %s", written).isNotEmpty();
+            assertThat(matching)
+                    .allMatch(row -> row.applied().equals("perhaps") == Problem.isOutcomeUnknown(response.status()));
         }
         assertThat(rows.stream().flatMap(row -> row.problems().stream()).distinct())
                 .hasSize(Problem.values().length);
     }
 
     /** Formats the problem as the table does. */
-    private static String problem(Response answer) throws IOException {
+    private static String problem(Response response) throws IOException {
         String type = new ObjectMapper()
-                .readTree(
-                        ProblemJson.FORMAT.format(answer.error(), answer).body().get(0))
+                .readTree(ProblemJson.FORMAT
+                        .format(response.error(), response)
+                        .body()
+                        .get(0))
                 .path("type")
                 .asText();
-        return answer.status() + " " + type.substring(type.lastIndexOf(':') + 1);
+        return response.status() + " " + type.substring(type.lastIndexOf(':') + 1);
     }
 }

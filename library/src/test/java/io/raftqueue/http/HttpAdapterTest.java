@@ -23,7 +23,7 @@ class HttpAdapterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {":0", "0.0.0.0:0", "[::]:0"})
-    void anAddressThatOthersCanReachNeedsToBeMeant(String address) throws IOException {
+    void externalAddressRequiresOptIn(String address) throws IOException {
         assertThatThrownBy(() -> HttpAdapter.builder(node).address(address).start())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(address)
@@ -43,7 +43,7 @@ class HttpAdapterTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"localhost:0", "127.0.0.1:0", "[::1]:0"})
-    void loopbackNeedsNothing(String address) throws IOException {
+    void loopbackRequiresNoOptIn(String address) throws IOException {
         try (var http = HttpAdapter.builder(node).address(address).start()) {
             assertThat(http.address()).startsWith(address.substring(0, address.length() - 1));
             assertThat(http.address()).doesNotEndWith(":0");
@@ -62,7 +62,7 @@ class HttpAdapterTest {
                 "::1:3000",
                 "http://x:1"
             })
-    void whatIsNoAddressIsRefusedAtOnce(String address) {
+    void malformedAddressIsRejectedImmediately(String address) {
         assertThatThrownBy(() -> HttpAdapter.builder(node).address(address))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("address \"" + address + "\"");
@@ -70,7 +70,7 @@ class HttpAdapterTest {
 
     /** XNIO never unregisters its MBean, which would pin the class loader of an undeployed application. */
     @Test
-    void nothingStaysRegisteredWhenItIsClosed() throws Exception {
+    void closeLeavesNoMBeans() throws Exception {
         HttpAdapter.builder(node).address("localhost:0").start().close();
         assertThat(ManagementFactory.getPlatformMBeanServer().queryNames(new ObjectName("org.xnio:*"), null))
                 .isEmpty();
@@ -111,7 +111,7 @@ class HttpAdapterTest {
     }
 
     @Test
-    void withoutUndertowItSaysWhatIsMissing() throws Exception {
+    void missingUndertowIsReported() throws Exception {
         URL[] classPath = Arrays.stream(System.getProperty("java.class.path").split(java.io.File.pathSeparator))
                 .filter(entry -> !entry.contains("undertow") && !entry.contains("xnio"))
                 .map(HttpAdapterTest::url)

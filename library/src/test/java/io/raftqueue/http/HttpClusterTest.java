@@ -59,7 +59,7 @@ class HttpClusterTest {
     }
 
     @Test
-    void everyNodeServesAndTheOrderHoldsAcrossThem() throws IOException {
+    void orderIsPreservedAcrossNodes() throws IOException {
         startCluster();
         for (int i = 0; i < 30; i++) {
             assertThat(send(i % 3, "c" + i).status()).isEqualTo(201);
@@ -87,13 +87,13 @@ class HttpClusterTest {
     }
 
     @Test
-    void aMessageThatComesWhileAWaitersNodeClosesHttpIsNeitherLostNorDeniedFalsely() throws Exception {
+    void messageSentDuringShutdownIsDeliveredOrKept() throws Exception {
         long seed = System.nanoTime();
         var random = new Random(seed);
         startCluster();
         assertThat(send(0, "makes the queue").status()).isEqualTo(201);
         assertThat(get(1, "/recieve").text()).contains("makes the queue");
-        int handedOver = 0;
+        int delivered = 0;
         int rounds = 150;
         for (int i = 0; i < rounds; i++) {
             String content = "m" + i;
@@ -103,7 +103,7 @@ class HttpClusterTest {
             CompletableFuture<Integer> sent = CompletableFuture.completedFuture(0);
             try (var waiter = new RawHttp(closing.address())) {
                 waiter.write(path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-                await().pollInterval(Duration.ofMillis(1)).until(() -> closing.underWay() == 1);
+                await().pollInterval(Duration.ofMillis(1)).until(() -> closing.inFlightCount() == 1);
                 // Close before, during and after the send, wake-up and removal.
                 LockSupport.parkNanos(random.nextInt(4_000_000));
                 sent = CompletableFuture.supplyAsync(() -> status(2, content));
@@ -113,7 +113,7 @@ class HttpClusterTest {
                 String got = waiter.read().text();
                 assertThat(sent.join()).isEqualTo(201);
                 if (got.contains("\"" + content + "\"")) {
-                    handedOver++;
+                    delivered++;
                 } else {
                     assertThat(got).as("seed " + seed + ", round " + i).isIn("{\"Data\":{}}\n", "");
                     assertThat(get(0, "/recieve").text())
@@ -125,16 +125,16 @@ class HttpClusterTest {
                 sent.join();
             }
         }
-        assertThat(handedOver).as("seed " + seed + ": both outcomes occurred").isBetween(1, rounds - 1);
+        assertThat(delivered).as("seed " + seed + ": both outcomes occurred").isBetween(1, rounds - 1);
     }
 
     @Test
-    void withoutALeaderAChangeEndsInTimeAndChangesNothing() throws IOException {
+    void writeWithoutLeaderTimesOutUnapplied() throws IOException {
         start(false);
         for (String change : List.of("PUT /queues/q", "DELETE /queues/q", "POST /queues/q/messages")) {
-            var answer = RawHttp.once(https.get(0).address(), change + "?timeout=100ms", "");
-            assertThat(answer.status()).as(change).isEqualTo(503);
-            assertThat(answer.text()).contains("not-applied:no-leader", "leader unknown");
+            var response = RawHttp.once(https.get(0).address(), change + "?timeout=100ms", "");
+            assertThat(response.status()).as(change).isEqualTo(503);
+            assertThat(response.text()).contains("not-applied:no-leader", "leader unknown");
         }
     }
 
@@ -147,7 +147,7 @@ class HttpClusterTest {
     }
 
     @Test
-    void joiningTwiceIsFineAndWrongJoinsChangeNothing() throws IOException {
+    void joinIsIdempotentAndInvalidJoinsChangeNothing() throws IOException {
         startCluster();
         String members = get(0, "/members").text().replaceAll("\"(lag|lastContact)\":[^,}]+", "");
 
@@ -166,7 +166,7 @@ class HttpClusterTest {
     }
 
     @Test
-    void aMemberLeavesAndUnknownOnesCannot() throws IOException {
+    void onlyKnownMembersCanBeRemoved() throws IOException {
         startCluster();
         assertThat(request(1, "DELETE /members/node09").status()).isEqualTo(404);
         assertThat(request(1, "DELETE /members/node03").status()).isEqualTo(204);
@@ -177,7 +177,7 @@ class HttpClusterTest {
     }
 
     @Test
-    void anElectionIsASlowAnswerAndAMinorityAnHonestOne() throws IOException {
+    void failoverDelaysRequestsAndMinorityFailsThem() throws IOException {
         startCluster();
         https.get(0).close();
         nodes.get(0).close();
@@ -187,15 +187,15 @@ class HttpClusterTest {
 
         https.get(1).close();
         nodes.get(1).close();
-        long begun = System.nanoTime();
-        var refused = RawHttp.once(
+        long start = System.nanoTime();
+        var rejected = RawHttp.once(
                 https.get(2).address(), "POST /send?timeout=1s HTTP/1.1", List.of(), bytes("{\"content\":\"lost?\"}"));
-        assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(9));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
         // A leader that has not yet noticed its isolation has appended the entry, so the outcome is unknown.
-        assertThat(refused.status()).isIn(503, 504);
-        assertThat(refused.text())
+        assertThat(rejected.status()).isIn(503, 504);
+        assertThat(rejected.text())
                 .contains(
-                        refused.status() == 503
+                        rejected.status() == 503
                                 ? "urn:raftqueue:not-applied:no-leader"
                                 : "urn:raftqueue:may-have-been-applied:outcome-unknown");
 
@@ -213,18 +213,19 @@ class HttpClusterTest {
     }
 
     @Test
-    void aNodeThatWaitsToBeJoinedSaysSo() throws IOException {
+    void unjoinedNodeReportsNotReady() throws IOException {
         start(false);
 
         assertThat(get(0, "/stats").status()).isEqualTo(200);
         assertThat(get(0, "/").text()).contains("id: node01\n", "leader: none known\n");
         assertThat(get(0, "/readyz").text()).contains("[-] member: ", "[-] leader: ");
-        var answer = RawHttp.once(https.get(0).address(), "POST /send?timeout=100ms HTTP/1.1", List.of(), bytes("{}"));
-        assertThat(answer.status()).isEqualTo(503);
-        assertThat(answer.text()).contains("urn:raftqueue:not-applied:no-leader");
+        var response =
+                RawHttp.once(https.get(0).address(), "POST /send?timeout=100ms HTTP/1.1", List.of(), bytes("{}"));
+        assertThat(response.status()).isEqualTo(503);
+        assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
     }
 
-    private RawHttp.Answer send(int node, String content) throws IOException {
+    private RawHttp.RawResponse send(int node, String content) throws IOException {
         return RawHttp.once(
                 https.get(node).address(),
                 "POST /send HTTP/1.1",
@@ -232,7 +233,7 @@ class HttpClusterTest {
                 bytes("{\"content\":\"" + content + "\"}"));
     }
 
-    private RawHttp.Answer join(int through, String id, String address) throws IOException {
+    private RawHttp.RawResponse join(int through, String id, String address) throws IOException {
         return RawHttp.once(
                 https.get(through).address(),
                 "POST /join?timeout=20s HTTP/1.1",
@@ -240,11 +241,11 @@ class HttpClusterTest {
                 bytes("{\"id\":\"" + id + "\",\"address\":\"" + address + "\"}"));
     }
 
-    private RawHttp.Answer get(int node, String path) throws IOException {
+    private RawHttp.RawResponse get(int node, String path) throws IOException {
         return request(node, "GET " + path);
     }
 
-    private RawHttp.Answer request(int node, String line) throws IOException {
+    private RawHttp.RawResponse request(int node, String line) throws IOException {
         return RawHttp.once(https.get(node).address(), line + " HTTP/1.1", List.of(), null);
     }
 

@@ -69,34 +69,34 @@ class HttpErrorsTest {
 
     @ParameterizedTest
     @MethodSource("failures")
-    void aFailureOfTheLibraryHasAStatusAndATypeThatSaysWhetherItWasApplied(
-            Throwable failure, int status, String type, boolean retryAfter) throws IOException {
+    void libraryExceptionsMapToStatusAndProblemType(Throwable failure, int status, String type, boolean retryAfter)
+            throws IOException {
         node.failWith(failure);
-        for (RawHttp.Answer answer : List.of(request("POST /send", "{}"), request("GET /recieve", null))) {
-            assertThat(answer.status()).isEqualTo(status);
-            assertThat(answer.header("Content-Type")).isEqualTo("application/problem+json");
-            assertThat(answer.header("Retry-After") != null).isEqualTo(retryAfter);
-            var problem = new ObjectMapper().readTree(answer.body());
+        for (RawHttp.RawResponse response : List.of(request("POST /send", "{}"), request("GET /recieve", null))) {
+            assertThat(response.status()).isEqualTo(status);
+            assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
+            assertThat(response.header("Retry-After") != null).isEqualTo(retryAfter);
+            var problem = new ObjectMapper().readTree(response.body());
             assertThat(problem.path("type").asText()).isEqualTo(type);
             assertThat(problem.path("status").asInt()).isEqualTo(status);
             assertThat(problem.path("title").asText()).isNotEmpty();
             assertThat(problem.path("detail").asText()).isNotEmpty();
-            assertThat(answer.text()).endsWith("}\n");
+            assertThat(response.text()).endsWith("}\n");
         }
     }
 
     @Test
     @Tag("slow")
-    void aNodeThatSaysNothingAtAllIsGivenUpAsUnknown() throws IOException {
-        node.fallSilent();
-        long begun = System.nanoTime();
+    void unresponsiveNodeTimesOutWithUnknownOutcome() throws IOException {
+        node.stopResponding();
+        long start = System.nanoTime();
 
         assertThat(request("POST /send?timeout=1ms", "{}").status()).isEqualTo(504);
-        assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(30));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
     }
 
     @Test
-    void whoJoins() throws IOException {
+    void joinReportsItsOutcome() throws IOException {
         var joined = request("POST /join?timeout=3s", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}");
         assertThat(joined.status()).isEqualTo(201);
         assertThat(joined.body()).isEmpty();
@@ -108,14 +108,14 @@ class HttpErrorsTest {
         assertThat(later.header("Location")).isEqualTo("/members/node_4");
 
         String endless = "x".repeat(70_000);
-        var refused = request("POST /join", "{\"id\":\"node05\",\"address\":\"" + endless + ":3007\"}");
-        assertThat(refused.status()).isEqualTo(400);
-        assertThat(refused.text()).contains("is malformed").hasSizeLessThan(500);
+        var rejected = request("POST /join", "{\"id\":\"node05\",\"address\":\"" + endless + ":3007\"}");
+        assertThat(rejected.status()).isEqualTo(400);
+        assertThat(rejected.text()).contains("is malformed").hasSizeLessThan(500);
     }
 
     @ParameterizedTest
     @CsvSource({"UNREACHABLE,502,unreachable", "CONFLICT,409,conflict", "UNKNOWN_MEMBER,404,not-found"})
-    void whoDoesNotJoinOrLeave(MembershipException.Reason reason, int status, String type) throws IOException {
+    void membershipErrorsMapToStatus(MembershipException.Reason reason, int status, String type) throws IOException {
         node.failWith(new MembershipException(reason, "because"));
 
         assertThat(request("POST /join", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}"))
@@ -168,7 +168,7 @@ class HttpErrorsTest {
 
     /** Its last known role would mislead: a dead leader is neither leader nor follower. */
     @Test
-    void aMemberThatIsNotReachedHasNoRole() throws IOException {
+    void unreachableMemberHasNoRole() throws IOException {
         node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, false, "");
         assertThat(request("GET /members/node02", null).text())
                 .contains("\"role\":\"Unreachable\",\"voter\":true,\"self\":false,\"reachable\":false");
@@ -176,7 +176,7 @@ class HttpErrorsTest {
 
     /** Receives free up space, so they must still be routed to this node. */
     @Test
-    void aNodeThatRefusesSendsIsReadyAndSaysIt() throws IOException {
+    void nodeThatRejectsSendsIsReadyWithWarning() throws IOException {
         node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, true, "nearly full disks: node02");
         var ready = request("GET /readyz", null);
         assertThat(ready.status()).isEqualTo(200);
@@ -186,7 +186,7 @@ class HttpErrorsTest {
     }
 
     @Test
-    void metricsShowTheFiguresOfJmx() throws IOException {
+    void metricsMatchJmx() throws IOException {
         request("POST /send", "{}");
         var metrics = request("GET /metrics", null);
 
@@ -213,7 +213,7 @@ class HttpErrorsTest {
 
     /** An on-call operator who sees a metric for the first time must learn what it means and what to do. */
     @Test
-    void everyMetricSaysWhatItIsAndWhatToMakeOfIt() throws IOException {
+    void everyMetricHasActionableHelp() throws IOException {
         request("POST /send", "{}");
         List<String> names = new ArrayList<>();
         request("GET /metrics", null)
@@ -228,28 +228,28 @@ class HttpErrorsTest {
     }
 
     @Test
-    void aPageOfAnotherSiteCannotUseTheServerThroughABrowser() throws IOException {
+    void crossSiteRequestsAreRejected() throws IOException {
         request("POST /send", "{}");
         for (String header : List.of("Sec-Fetch-Site: cross-site", "Origin: http://evil.example", "Origin: null")) {
             assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", List.of(header), null)
                             .status())
                     .isEqualTo(403);
         }
-        var own = List.of("Sec-Fetch-Site: same-origin", "Origin: http://" + http.address());
-        assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", own, null)
+        var sameOrigin = List.of("Sec-Fetch-Site: same-origin", "Origin: http://" + http.address());
+        assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", sameOrigin, null)
                         .header("Message-Id"))
                 .isEqualTo("1");
     }
 
     @Test
-    void aSecondEncodingIsSeenToo() throws IOException {
+    void repeatedContentEncodingIsRejected() throws IOException {
         var twice = List.of("Content-Encoding: identity", "Content-Encoding: gzip");
         assertThat(RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", twice, new byte[] {1})
                         .status())
                 .isEqualTo(415);
     }
 
-    private RawHttp.Answer request(String line, String body) throws IOException {
+    private RawHttp.RawResponse request(String line, String body) throws IOException {
         return RawHttp.once(http.address(), line, body);
     }
 }

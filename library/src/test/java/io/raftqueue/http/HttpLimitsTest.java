@@ -36,20 +36,20 @@ class HttpLimitsTest {
         http = serve(node).tuned(tuning).start();
     }
 
-    private static Limits requests(Limits l, int most) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), most, l.connections(), l.bodyDeadline(), l.answerDeadline());
+    private static Limits requests(Limits l, int max) {
+        return new Limits(l.bodyBytes(), l.bodyMemory(), max, l.connections(), l.bodyTimeout(), l.responseTimeout());
     }
 
-    private static Limits connections(Limits l, int most) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), most, l.bodyDeadline(), l.answerDeadline());
+    private static Limits connections(Limits l, int max) {
+        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), max, l.bodyTimeout(), l.responseTimeout());
     }
 
     private static Limits bodyMemory(Limits l, long bytes) {
-        return new Limits(l.bodyBytes(), bytes, l.requests(), l.connections(), l.bodyDeadline(), l.answerDeadline());
+        return new Limits(l.bodyBytes(), bytes, l.requests(), l.connections(), l.bodyTimeout(), l.responseTimeout());
     }
 
-    private static Limits bodyDeadline(Limits l, Duration time) {
-        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), l.connections(), time, l.answerDeadline());
+    private static Limits bodyTimeout(Limits l, Duration time) {
+        return new Limits(l.bodyBytes(), l.bodyMemory(), l.requests(), l.connections(), time, l.responseTimeout());
     }
 
     /** Overridden for TLS. */
@@ -60,19 +60,19 @@ class HttpLimitsTest {
     @AfterEach
     void stop() {
         // No test may leak a request.
-        await().until(() -> http.underWay() == 0);
+        await().until(() -> http.inFlightCount() == 0);
         http.close();
     }
 
     @Test
-    void aBodyOverTheLimitIsRefusedAndItsSenderSeesTheAnswer() throws IOException {
+    void oversizedBodyIsRejectedAndSenderSeesResponse() throws IOException {
         start(l -> l);
         // Sends all 10 MB before reading the response, as simple clients do.
-        var answer = RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), new byte[10 << 20]);
+        var response = RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), new byte[10 << 20]);
 
-        assertThat(answer.status()).isEqualTo(413);
-        assertThat(answer.header("Connection")).isEqualTo("close");
-        assertThat(answer.text()).contains("urn:raftqueue:not-applied:too-large", "1048576");
+        assertThat(response.status()).isEqualTo(413);
+        assertThat(response.header("Connection")).isEqualTo("close");
+        assertThat(response.text()).contains("urn:raftqueue:not-applied:too-large", "1048576");
         assertThat(node.queueStats("default")).isNull();
     }
 
@@ -92,7 +92,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void aBodyAtTheLimitIsTakenAndComesBack() throws IOException {
+    void bodyAtLimitRoundTrips() throws IOException {
         start(l -> l);
         String content = "x".repeat(LIMIT - "{\"content\":\"\"}".length());
         byte[] body = ("{\"content\":\"" + content + "\"}").getBytes(StandardCharsets.UTF_8);
@@ -104,7 +104,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void aClientThatAsksFirstIsToldToGoOnOrNot() throws IOException {
+    void expectContinueIsHonored() throws IOException {
         start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n");
@@ -118,19 +118,19 @@ class HttpLimitsTest {
     }
 
     @Test
-    void absurdLengthsAreRefused() throws IOException {
+    void hugeContentLengthsAreRejected() throws IOException {
         start(l -> l);
         for (String length : List.of("99999999999999999999", "9223372036854775807", "2147483648")) {
-            var answer =
+            var response =
                     RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of("Content-Length: " + length), null);
-            assertThat(answer.status()).isIn(400, 413);
+            assertThat(response.status()).isIn(400, 413);
         }
         assertThat(get("/stats").status()).isEqualTo(200);
     }
 
     @Test
-    void aBodyThatTricklesIsGivenUp() throws Exception {
-        start(l -> bodyDeadline(l, Duration.ofMillis(500)));
+    void slowBodyTimesOut() throws Exception {
+        start(l -> bodyTimeout(l, Duration.ofMillis(500)));
         try (var client = new RawHttp(http.address())) {
             client.write("POST /send HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{\"a\"");
             assertThat(client.read().status()).isEqualTo(408);
@@ -151,14 +151,14 @@ class HttpLimitsTest {
             // The arrival order is nondeterministic; one of the two must be rejected.
             first.socket.setSoTimeout(100);
             second.socket.setSoTimeout(100);
-            await().until(() -> refused(first) || refused(second));
+            await().until(() -> isRejected(first) || isRejected(second));
         }
         assertThat(RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8))
                         .status())
                 .isEqualTo(201);
     }
 
-    private static boolean refused(RawHttp client) throws IOException {
+    private static boolean isRejected(RawHttp client) throws IOException {
         try {
             return client.read().status() == 429;
         } catch (java.net.SocketTimeoutException e) {
@@ -167,7 +167,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void tooManyWaitersAreTurnedAwayAtOnceAndOthersAreServed() throws Exception {
+    void excessLongPollsAreRejectedAndOthersAreServed() throws Exception {
         start(l -> requests(l, 4));
         var waiting = new ArrayList<RawHttp>();
         try {
@@ -176,11 +176,11 @@ class HttpLimitsTest {
             }
             await().until(() -> node.waiting("default") == 3);
 
-            var answer = get("/receive?wait=60s");
-            assertThat(answer.status()).isEqualTo(429);
-            assertThat(answer.header("Retry-After")).isEqualTo("1");
+            var response = get("/receive?wait=60s");
+            assertThat(response.status()).isEqualTo(429);
+            assertThat(response.header("Retry-After")).isEqualTo("1");
             await().until(() ->
-                    http.underWay() == 3); // the rejected request completes shortly after its response is read
+                    http.inFlightCount() == 3); // the rejected request completes shortly after its response is read
             assertThat(get("/queues").status()).isEqualTo(200);
         } finally {
             for (RawHttp client : waiting) {
@@ -188,7 +188,7 @@ class HttpLimitsTest {
             }
         }
         // Disconnecting frees their slots.
-        await().until(() -> http.underWay() == 0);
+        await().until(() -> http.inFlightCount() == 0);
         try (RawHttp next = begin("GET /receive?wait=60s")) {
             await().until(() -> node.waiting("default") == 1);
             assertThat(next.socket.isConnected()).isTrue();
@@ -202,12 +202,12 @@ class HttpLimitsTest {
     }
 
     @Test
-    void healthIsToldHoweverMuchIsUnderWay() throws Exception {
+    void healthEndpointsAreServedUnderOverload() throws Exception {
         start(l -> requests(l, 2));
-        node.fallSilent();
+        node.stopResponding();
         try (RawHttp first = begin("POST /queues/q/receive");
                 RawHttp second = begin("POST /queues/q/receive")) {
-            await().until(() -> http.underWay() == 2);
+            await().until(() -> http.inFlightCount() == 2);
             assertThat(get("/queues").status()).isEqualTo(429);
             for (String path : List.of("/livez", "/readyz", "/metrics", "/stats")) {
                 assertThat(get(path).status()).as(path).isEqualTo(200);
@@ -217,19 +217,19 @@ class HttpLimitsTest {
     }
 
     @Test
-    void silentConnectionsShutNobodyOut() throws Exception {
+    void idleConnectionsDoNotBlockOthers() throws Exception {
         start(l -> connections(l, 4));
-        var silent = new ArrayList<RawHttp>();
+        var idleClients = new ArrayList<RawHttp>();
         try (RawHttp waiting = begin("GET /receive?wait=60s")) {
             await().until(() -> node.waiting("default") == 1);
             for (int i = 0; i < 10; i++) {
-                silent.add(new RawHttp(http.address()));
+                idleClients.add(new RawHttp(http.address()));
                 assertThat(get("/livez").status()).isEqualTo(200);
             }
             node.queue("default", PayloadCodec.raw()).sendAsync(message("for who waits"));
             assertThat(waiting.read().text()).contains("for who waits");
         } finally {
-            for (RawHttp client : silent) {
+            for (RawHttp client : idleClients) {
                 client.close();
             }
         }
@@ -275,7 +275,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void bodiesThatNeverEndShutNobodyOut() throws Exception {
+    void unfinishedBodiesDoNotBlockOthers() throws Exception {
         start(l -> connections(l, 4));
         var endless = new ArrayList<RawHttp>();
         try {
@@ -285,7 +285,7 @@ class HttpLimitsTest {
                 endless.add(client);
                 assertThat(get("/queues").status()).isEqualTo(200);
             }
-            await("evicted requests have completed").until(() -> http.underWay() <= 4);
+            await("evicted requests have completed").until(() -> http.inFlightCount() <= 4);
         } finally {
             for (RawHttp client : endless) {
                 client.close();
@@ -294,7 +294,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void whereConnectionsAreFewSomeStayForThoseWhoDoNotWait() throws Exception {
+    void longPollsCannotUseAllConnections() throws Exception {
         start(l -> connections(l, 4));
         var waiting = new ArrayList<RawHttp>();
         try {
@@ -312,7 +312,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void answersThatNobodyTakesAreBoundedAndCostNoMessage() throws Exception {
+    void unreadResponsesAreBoundedAndLoseNoMessage() throws Exception {
         start(l -> bodyMemory(l, 1 << 20));
         // Larger than the socket buffers.
         var large =
@@ -327,9 +327,9 @@ class HttpLimitsTest {
             assertThat(slow.socket.getInputStream().read()).isEqualTo('H');
 
             node.queue("large", PayloadCodec.raw()).sendAsync(large);
-            var refused = RawHttp.once(http.address(), "POST /queues/large/receive", null);
-            assertThat(refused.status()).isEqualTo(429);
-            assertThat(refused.text()).contains("urn:raftqueue:not-applied:overloaded", "nothing was removed");
+            var rejected = RawHttp.once(http.address(), "POST /queues/large/receive", null);
+            assertThat(rejected.status()).isEqualTo(429);
+            assertThat(rejected.text()).contains("urn:raftqueue:not-applied:overloaded", "nothing was removed");
             assertThat(get("/queues/large/messages").status()).isEqualTo(429);
 
             node.queue("later", PayloadCodec.raw()).sendAsync(large);
@@ -340,17 +340,17 @@ class HttpLimitsTest {
             node.queue("default", PayloadCodec.raw()).sendAsync(message("small"));
             assertThat(get("/receive").text()).contains("small");
         }
-        await().until(() -> http.underWay() == 0);
+        await().until(() -> http.inFlightCount() == 0);
         assertThat(get("/queues/later/messages").status()).isEqualTo(200);
     }
 
     @Test
-    void aReceiverThatHangsUpWhileItWaitsCostsNothing() throws Exception {
+    void disconnectDuringLongPollLosesNoMessage() throws Exception {
         start(l -> l);
-        var gone = new RawHttp(http.address());
-        gone.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
+        var disconnecting = new RawHttp(http.address());
+        disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
         await().until(() -> node.waiting("default") == 1);
-        gone.close();
+        disconnecting.close();
         await().until(() -> node.waiting("default") == 0);
 
         RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8));
@@ -358,19 +358,19 @@ class HttpLimitsTest {
     }
 
     @Test
-    void aReceiverThatIsResetWhileItWaitsCostsNothing() throws Exception {
+    void resetEndsLongPoll() throws Exception {
         start(l -> l);
-        var gone = new RawHttp(http.address());
-        gone.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
+        var disconnecting = new RawHttp(http.address());
+        disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
         await().until(() -> node.waiting("default") == 1);
-        gone.socket.setSoLinger(true, 0);
-        gone.close();
+        disconnecting.socket.setSoLinger(true, 0);
+        disconnecting.close();
 
         await().until(() -> node.waiting("default") == 0);
     }
 
     @Test
-    void aReceiverMayAskForTheNextMessageWhileItWaits() throws Exception {
+    void requestsMayBePipelinedBehindLongPoll() throws Exception {
         start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -391,8 +391,8 @@ class HttpLimitsTest {
     }
 
     @Test
-    void nonsenseOnTheWireLeavesNothingBehind() throws Exception {
-        start(l -> bodyDeadline(l, Duration.ofMillis(500)));
+    void corruptRequestsLeakNothing() throws Exception {
+        start(l -> bodyTimeout(l, Duration.ofMillis(500)));
         var random = new java.util.Random(7);
         String sane = "POST /send?timeout=2s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n"
                 + "8\r\n{\"a\":\"b\"\r\n1\r\n}\r\n0\r\n\r\nGET /recieve?wait=1ms HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nxx";
@@ -413,7 +413,7 @@ class HttpLimitsTest {
     }
 
     @Test
-    void closingFinishesWhatIsUnderWay() throws Exception {
+    void shutdownCompletesRequestsInFlight() throws Exception {
         start(l -> l);
         try (var waiting = new RawHttp(http.address());
                 var idle = new RawHttp(http.address())) {
@@ -421,13 +421,13 @@ class HttpLimitsTest {
             assertThat(idle.read().status()).isEqualTo(200);
             waiting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
             await().until(() -> node.waiting("default") == 1);
-            long begun = System.nanoTime();
+            long start = System.nanoTime();
             http.close();
 
-            assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(30));
-            var answer = waiting.read();
-            assertThat(answer.text()).isEqualTo("{\"Data\":{}}\n");
-            assertThat(answer.header("Connection")).isEqualTo("close");
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
+            var response = waiting.read();
+            assertThat(response.text()).isEqualTo("{\"Data\":{}}\n");
+            assertThat(response.header("Connection")).isEqualTo("close");
             assertThat(idle.read()).isNull();
         }
         assertThat(org.junit.jupiter.api.Assertions.assertThrows(IOException.class, () -> get("/stats")))
@@ -436,7 +436,7 @@ class HttpLimitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
-    void closingHandsOverTheMessageThatIsBeingRemoved(String take) throws Exception {
+    void shutdownDeliversMessageBeingRemoved(String take) throws Exception {
         start(l -> l);
         RawHttp.once(
                 http.address(),
@@ -446,9 +446,9 @@ class HttpLimitsTest {
         CompletableFuture<Void> removed = node.holdTakes();
         try (var taking = new RawHttp(http.address())) {
             taking.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> http.underWay() == 1);
+            await().until(() -> http.inFlightCount() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refuses);
+            await("no new connections").until(this::refusesConnections);
             removed.complete(null);
 
             assertThat(taking.read().text()).contains("kept");
@@ -458,7 +458,7 @@ class HttpLimitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve?wait=60s", "GET /receive?wait=60s", "POST /queues/default/receive?wait=60s"})
-    void closingHandsOverTheMessageThatIsBeingRemovedForOneThatWaits(String take) throws Exception {
+    void shutdownDeliversMessageBeingRemovedForLongPoll(String take) throws Exception {
         start(l -> l);
         assertThat(node.waiting("default")).as("waiters of a queue that exists").isZero();
         try (var waiting = new RawHttp(http.address())) {
@@ -467,7 +467,7 @@ class HttpLimitsTest {
             CompletableFuture<Void> removed = node.holdTakes();
             node.queue("default", PayloadCodec.raw()).sendAsync(message("kept"));
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refuses);
+            await("no new connections").until(this::refusesConnections);
             removed.complete(null);
 
             assertThat(waiting.read().text()).contains("kept");
@@ -482,7 +482,7 @@ class HttpLimitsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve?wait=60s", "POST /queues/default/receive?wait=60s"})
-    void closingDoesNotCallAQueueEmptyThatItCannotAsk(String take) throws Exception {
+    void shutdownWithoutLeaderDoesNotReportEmptyQueue(String take) throws Exception {
         start(l -> l);
         assertThat(node.waiting("default")).as("waiters of a queue that exists").isZero();
         try (var waiting = new RawHttp(http.address())) {
@@ -491,22 +491,22 @@ class HttpLimitsTest {
             node.failWith(new NoLeaderException("no leader"));
             http.close();
 
-            var answer = waiting.read();
-            assertThat(answer.status()).isEqualTo(503);
-            assertThat(answer.text()).contains("urn:raftqueue:not-applied:no-leader");
+            var response = waiting.read();
+            assertThat(response.status()).isEqualTo(503);
+            assertThat(response.text()).contains("urn:raftqueue:not-applied:no-leader");
         }
     }
 
     @Test
-    void closingDoesNotWaitForOneWhoseBodyCameLate() throws Exception {
+    void shutdownEndsLongPollWhoseBodyArrivesLate() throws Exception {
         start(l -> l);
         node.queue("q", PayloadCodec.raw()).sendAsync(message("x"));
         node.queue("q", PayloadCodec.raw()).pollAsync();
         try (var late = new RawHttp(http.address())) {
             late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
-            await().until(() -> http.underWay() == 1);
+            await().until(() -> http.inFlightCount() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
-            await("no new connections").until(this::refuses);
+            await("no new connections").until(this::refusesConnections);
             late.write("0\r\n\r\n"); // the end of an empty body
 
             assertThat(late.read().status()).isEqualTo(204);
@@ -514,33 +514,33 @@ class HttpLimitsTest {
         }
     }
 
-    private boolean refuses() {
+    private boolean refusesConnections() {
         try {
             get("/livez");
             return false;
-        } catch (IOException refused) {
+        } catch (IOException rejected) {
             return true;
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
-    void closingDoesNotSayThatATakeWithoutAnAnswerTookNothing(String take) throws Exception {
+    void shutdownReportsUnfinishedTakeAsOutcomeUnknown(String take) throws Exception {
         start(l -> l);
-        node.fallSilent();
-        try (var asking = new RawHttp(http.address())) {
-            asking.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> http.underWay() == 1);
+        node.stopResponding();
+        try (var client = new RawHttp(http.address())) {
+            client.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+            await().until(() -> http.inFlightCount() == 1);
             http.close();
 
-            var answer = asking.read();
-            assertThat(answer.status()).isEqualTo(504);
-            assertThat(answer.text()).contains("urn:raftqueue:may-have-been-applied:outcome-unknown");
+            var response = client.read();
+            assertThat(response.status()).isEqualTo(504);
+            assertThat(response.text()).contains("urn:raftqueue:may-have-been-applied:outcome-unknown");
         }
     }
 
     @Test
-    void proxiesMayNameTheWholeAddress() throws Exception {
+    void absoluteFormTargetsAreAccepted() throws Exception {
         start(l -> l);
         String address = http.address();
 
@@ -558,7 +558,7 @@ class HttpLimitsTest {
                 .isEqualTo(400);
     }
 
-    private RawHttp.Answer get(String path) throws IOException {
+    private RawHttp.RawResponse get(String path) throws IOException {
         return RawHttp.once(http.address(), "GET " + path + " HTTP/1.1", List.of(), null);
     }
 }

@@ -59,7 +59,7 @@ class HttpsTest {
         return socket;
     }
 
-    private RawHttp.Answer plain(String request) throws IOException {
+    private RawHttp.RawResponse plain(String request) throws IOException {
         try (var client = new RawHttp(
                 "127.0.0.1:" + URI.create("http://" + http.address()).getPort())) {
             client.write(request);
@@ -93,16 +93,16 @@ class HttpsTest {
     }
 
     @Test
-    void whoComesWithoutTlsHearsOfItAndNothingIsStored() throws IOException {
+    void plainRequestIsRejectedAndNothingIsStored() throws IOException {
         http = Https.builder(node).start();
-        RawHttp.Answer answer;
+        RawHttp.RawResponse response;
         try (var audit = new LoggedLines("io.raftqueue.audit")) {
-            answer = plain(HELLO + "Authorization: Bearer rq_secret\r\n\r\nhello");
-            assertThat(audit.told())
+            response = plain(HELLO + "Authorization: Bearer rq_secret\r\n\r\nhello");
+            assertThat(audit.drain())
                     .containsExactly("INFO - from 127.0.0.1: refused with 400: POST /queues/q/messages");
         }
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.text())
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text())
                 .contains("urn:raftqueue:not-applied:use-https", "https://localhost:1", "create a new one")
                 .doesNotContain("rq_secret");
         assertThat(plain("GET /livez HTTP/1.1\r\nHost: x\r\n\r\n").status()).isEqualTo(400);
@@ -110,7 +110,7 @@ class HttpsTest {
     }
 
     @Test
-    void onTheWayBothAreServedAndCounted() throws Exception {
+    void preferModeServesAndCountsInsecureRequests() throws Exception {
         Path access = directory.resolve("access.txt");
         String ops = AccessFile.addToken(access, "ops", List.of("admin"));
         http = Https.builder(node).access(access).start();
@@ -162,12 +162,12 @@ class HttpsTest {
 
     /** Connections that never start a request must not leak. */
     @Test
-    void aBrokenHandshakeEndsItsConnectionAlone() throws IOException {
+    void failedHandshakeClosesOnlyItsConnection() throws IOException {
         http = Https.builder(node).start();
         int port = URI.create("http://" + http.address()).getPort();
-        for (byte[] nonsense : List.of(new byte[] {0x16, 3, 1, 0, 5, 1, 2, 3, 4, 5}, new byte[] {0x16}, new byte[0])) {
+        for (byte[] garbage : List.of(new byte[] {0x16, 3, 1, 0, 5, 1, 2, 3, 4, 5}, new byte[] {0x16}, new byte[0])) {
             try (var client = new RawHttp("127.0.0.1:" + port)) {
-                client.write(nonsense);
+                client.write(garbage);
             }
         }
         assertThatThrownBy(() -> connect("TLSv1.1")).isInstanceOf(SSLHandshakeException.class);
@@ -177,7 +177,7 @@ class HttpsTest {
     }
 
     @Test
-    void anAddressForOthersNeedsTlsAndTokens() throws IOException {
+    void externalAddressRequiresTlsAndTokens() throws IOException {
         Path access = directory.resolve("access.txt");
         AccessFile.addToken(access, "ops", List.of("admin"));
         String address = ":" + FreePorts.one();

@@ -57,7 +57,7 @@ public final class InMemoryNode implements RaftNode {
     private final Map<String, Stored> queues = new TreeMap<>();
     private Throwable failure;
     private int failIn;
-    private boolean silent;
+    private boolean unresponsive;
     private CompletableFuture<Void> takes = CompletableFuture.completedFuture(null);
     private int holdIn;
     private volatile CompletableFuture<Void> returns = CompletableFuture.completedFuture(null);
@@ -115,7 +115,7 @@ public final class InMemoryNode implements RaftNode {
                         "line\nbreak",
                         "sends_refused",
                         sendsRefused),
-                Stream.of(NodeFigure.values()).collect(Collectors.toMap(NodeFigure::key, figure -> 1.5)),
+                Stream.of(NodeFigure.values()).collect(Collectors.toMap(NodeFigure::key, stat -> 1.5)),
                 Map.of("fsync", new Histogram(new TreeMap<>(Map.of(0.001, 2L, 0.5, 5L)), 6, 2.25)),
                 null,
                 false,
@@ -134,8 +134,8 @@ public final class InMemoryNode implements RaftNode {
     }
 
     /** Makes all further calls never complete. */
-    synchronized void fallSilent() {
-        silent = true;
+    synchronized void stopResponding() {
+        unresponsive = true;
     }
 
     /** Keeps further takes in flight until the returned future completes. */
@@ -174,7 +174,7 @@ public final class InMemoryNode implements RaftNode {
             if (failure != null && --failIn < 0) {
                 return CompletableFuture.failedFuture(failure);
             }
-            return silent ? new CompletableFuture<>() : work.get();
+            return unresponsive ? new CompletableFuture<>() : work.get();
         }
     }
 
@@ -359,16 +359,16 @@ public final class InMemoryNode implements RaftNode {
                     return (--holdIn < 0 ? takes : CompletableFuture.<Void>completedFuture(null))
                             .thenApply(now -> new Taken(removeFirst(max)));
                 }
-                List<EncodedMessage> there = removeFirst(max);
-                if (!there.isEmpty()) {
-                    return CompletableFuture.completedFuture(new Taken(there));
+                List<EncodedMessage> available = removeFirst(max);
+                if (!available.isEmpty()) {
+                    return CompletableFuture.completedFuture(new Taken(available));
                 }
                 var waiter = new CompletableFuture<EncodedMessage>();
                 stored(name).waiting.add(waiter);
                 waiters.add(waiter);
-                CompletableFuture<TakenMessages<T>> mine = waiter.thenApply(message -> new Taken(List.of(message)));
-                mine.whenComplete((m, t) -> waiter.cancel(false));
-                return mine.completeOnTimeout(new Taken(List.of()), wait.toMillis(), TimeUnit.MILLISECONDS);
+                CompletableFuture<TakenMessages<T>> result = waiter.thenApply(message -> new Taken(List.of(message)));
+                result.whenComplete((m, t) -> waiter.cancel(false));
+                return result.completeOnTimeout(new Taken(List.of()), wait.toMillis(), TimeUnit.MILLISECONDS);
             });
         }
 
@@ -394,7 +394,7 @@ public final class InMemoryNode implements RaftNode {
 
             @Override
             public List<Message<T>> messages() {
-                return messages.stream().map(Handle.this::shown).toList();
+                return messages.stream().map(Handle.this::toMessage).toList();
             }
 
             @Override
@@ -409,7 +409,7 @@ public final class InMemoryNode implements RaftNode {
             }
         }
 
-        private Message<T> shown(EncodedMessage m) {
+        private Message<T> toMessage(EncodedMessage m) {
             return new Message<>(m.id(), decoded(m), m.contentType(), m.headers(), m.sentAt(), m.key());
         }
 
@@ -460,7 +460,7 @@ public final class InMemoryNode implements RaftNode {
         }
 
         @Override
-        public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement how) {
+        public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement settlement) {
             throw new UnsupportedOperationException();
         }
 
@@ -480,13 +480,13 @@ public final class InMemoryNode implements RaftNode {
         }
 
         @Override
-        public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
+        public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> options) {
             throw new UnsupportedOperationException();
         }
 
         @Override
         public CompletableFuture<List<Long>> sendAllAsync(
-                Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
+                Collection<? extends T> payloads, Function<? super T, SendOptions> options) {
             return sendAllAsync(payloads);
         }
 
@@ -510,7 +510,7 @@ public final class InMemoryNode implements RaftNode {
             synchronized (InMemoryNode.this) {
                 return stored(name).messages.stream()
                         .limit(limit)
-                        .map(this::shown)
+                        .map(this::toMessage)
                         .toList();
             }
         }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.internal.http.routes.CommentRoutes;
-import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.Result;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ class NumberedRequestTest {
     private static final String SESSION = "5a0f5d0e-4c1b-4f5e-9d59-0a4f8e0c7b11";
     private static final String SESSION_OVER = "may-have-been-applied:session-over";
 
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture lone = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(lone.node).address("localhost:0").start();
 
@@ -30,7 +30,7 @@ class NumberedRequestTest {
         lone.close();
     }
 
-    private RawHttp.Answer request(String line, String session, String number, String body) throws IOException {
+    private RawHttp.RawResponse request(String line, String session, String number, String body) throws IOException {
         List<String> headers = new ArrayList<>();
         if (session != null) {
             headers.add("Raftqueue-Session: " + session);
@@ -42,7 +42,7 @@ class NumberedRequestTest {
     }
 
     @Test
-    void aRepeatedRequestHasItsFirstAnswer() throws IOException {
+    void retryReturnsOriginalResponse() throws IOException {
         String send = "POST /queues/orders/messages";
         String batch = "POST /queues/orders/messages:batch";
         assertThat(request(send, SESSION, "1", "a").text()).contains("\"id\":\"1\"");
@@ -62,7 +62,7 @@ class NumberedRequestTest {
 
     /** A delayed duplicate must not store a message that its client was told was not stored. */
     @Test
-    void aRefusalIsAnAnswerToo() throws IOException {
+    void retryReturnsOriginalRejection() throws IOException {
         String send = "POST /queues/orders/messages";
         lone.queue().configure(settings -> settings.maxMessages(1));
         lone.queue().send("first");
@@ -74,14 +74,14 @@ class NumberedRequestTest {
 
     /** Clients retry other 429 responses with the same number, which here would loop forever. */
     @Test
-    void aFullTableOfKeysIsAsFinalAsAFullQueue() throws IOException {
+    void fullKeyTableIsReportedAsQueueFull() throws IOException {
         lone.replica.nextResult.set(new Result.Refused(Result.Refusal.TOO_MANY_KEYS));
         assertThat(request("POST /queues/orders/messages", SESSION, "1", "a").text())
                 .contains("not-applied:queue-full", "limit on idempotency keys");
     }
 
     @Test
-    void aMessageThatWasNotThereIsNotDeletedByALateCopy() throws IOException {
+    void duplicateDoesNotDeleteMessageThatWasMissing() throws IOException {
         String delete = "DELETE /queues/orders/messages/2";
         lone.queue().send("first");
         assertThat(request(delete, SESSION, "1", "").status()).isEqualTo(404);
@@ -92,7 +92,7 @@ class NumberedRequestTest {
     }
 
     @Test
-    void aMessageThatWasLeasedIsNotDeletedByALateCopy() throws Exception {
+    void duplicateDoesNotDeleteMessageThatWasLeased() throws Exception {
         String delete = "DELETE /queues/orders/messages/1";
         lone.queue().send("first");
         Delivery<String> leased = lone.queue().lease();
@@ -110,7 +110,7 @@ class NumberedRequestTest {
                 "DELETE /queues/orders/messages?state=dead",
                 "POST /queues/orders/messages:requeue?max=5"
             })
-    void whetherTheQueueWasThereIsPartOfTheAnswer(String line) throws IOException {
+    void queueExistenceIsPartOfOriginalResponse(String line) throws IOException {
         assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
         lone.queue().configure(settings -> settings.maxMessages(1));
         assertThat(request(line, SESSION, "1", "").status()).isEqualTo(404);
@@ -122,7 +122,7 @@ class NumberedRequestTest {
     /** On a full disk, the failure is recorded without its error text. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aNackHasItsFirstAnswerWhateverTheDiskDoesMeanwhile(boolean fullAtFirst) throws Exception {
+    void retriedNackIsUnaffectedByDiskState(boolean fullAtFirst) throws Exception {
         lone.queue().send("first");
         String nack = "POST /queues/orders/deliveries/" + lone.queue().lease().receipt() + "/nack?delay=0&error=late";
         lone.replica.full(fullAtFirst);
@@ -144,7 +144,7 @@ class NumberedRequestTest {
 
     /** A client that numbers a request will retry it. */
     @Test
-    void aRequestThatWouldBeAppliedAgainTakesNoNumber() throws IOException {
+    void nonIdempotentRoutesRejectNumbers() throws IOException {
         lone.queue().send("first");
         for (String line : List.of(
                 "POST /queues/orders/receive",
@@ -152,15 +152,15 @@ class NumberedRequestTest {
                 "GET /recieve",
                 "GET /queues/orders/messages",
                 "DELETE /queues/orders")) {
-            RawHttp.Answer answer = request(line, SESSION, "1", "");
-            assertThat(answer.status()).as(line).isEqualTo(400);
-            assertThat(answer.text()).contains("nothing was done", "Raftqueue-Session");
+            RawHttp.RawResponse response = request(line, SESSION, "1", "");
+            assertThat(response.status()).as(line).isEqualTo(400);
+            assertThat(response.text()).contains("nothing was done", "Raftqueue-Session");
         }
         assertThat(lone.queue().poll()).isEqualTo("first");
     }
 
     @Test
-    void malformedNumbersAreRefused() throws IOException {
+    void malformedNumbersAreRejected() throws IOException {
         String send = "POST /queues/orders/messages";
         assertThat(request(send, SESSION, null, "a").status()).isEqualTo(400);
         assertThat(request(send, null, "1", "a").status()).isEqualTo(400);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.internal.http.server.Routes;
-import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class OpenApiTest {
     private static final Pattern KNOWN = Pattern.compile("parameter .*nope.* is not known here(?:; known: ([^\"]*))?");
 
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture lone = new SingleNodeFixture();
     private HttpAdapter http;
     private JsonNode description;
 
@@ -42,7 +42,7 @@ class OpenApiTest {
         lone.close();
     }
 
-    private RawHttp.Answer request(String line) throws IOException {
+    private RawHttp.RawResponse request(String line) throws IOException {
         return RawHttp.once(http.address(), line + " HTTP/1.1", List.of(), new byte[0]);
     }
 
@@ -103,7 +103,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyReferenceLeadsSomewhere() {
+    void everyReferenceResolves() {
         assertThat(description.findParents("$ref"))
                 .isNotEmpty()
                 .noneMatch(reference -> resolved(reference).isMissingNode());
@@ -139,7 +139,7 @@ class OpenApiTest {
 
     /** Some generated clients fail on an undescribed field, which a later release may add. */
     @Test
-    void answersMayHaveMoreFields() {
+    void responsesAllowAdditionalProperties() {
         var checked = new TreeSet<String>();
         for (JsonNode response : description.path("components").path("responses")) {
             for (JsonNode type : response.path("content")) {
@@ -194,13 +194,13 @@ class OpenApiTest {
                     "{receipt}",
                     lone.queue().leaseAsync(Duration.ofSeconds(5)).join().receipt());
         }
-        RawHttp.Answer answer = RawHttp.once(
+        RawHttp.RawResponse response = RawHttp.once(
                 http.address(),
                 method + real + " HTTP/1.1",
                 List.of("Content-Type: " + type),
                 body.getBytes(StandardCharsets.UTF_8));
-        assertThat(answer.status())
-                .as(operation + " " + body + " " + answer.text())
+        assertThat(response.status())
+                .as(operation + " " + body + " " + response.text())
                 .isBetween(200, 204);
     }
 }

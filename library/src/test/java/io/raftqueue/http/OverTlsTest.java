@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 /** Runs the disconnect, slow-client and overload tests over TLS. */
 class OverTlsTest {
     @Nested
-    class Gone extends GoneClientsTest {
+    class Abandoned extends AbandonedRequestsTest {
         @Override
         HttpAdapterBuilder serve(RaftNode node) {
             return Https.builder(node);
@@ -16,7 +16,7 @@ class OverTlsTest {
 
     @Nested
     @Tag("campaign")
-    class Leaving extends LeavingClientsTest {
+    class Disconnecting extends ClientDisconnectTest {
         @Override
         HttpAdapterBuilder serve(RaftNode node) {
             return Https.builder(node);
@@ -24,7 +24,7 @@ class OverTlsTest {
 
         /** Disabled: it tests leader loss, not TLS, and takes over a minute. */
         @Override
-        void whileItsAnswerIsWrittenAndTheLeaderIsGoneForLong() {}
+        void whileResponseIsWrittenDuringLongOutage() {}
     }
 
     @Nested
@@ -37,7 +37,7 @@ class OverTlsTest {
     }
 
     @Nested
-    class Undelivered extends UndeliveredAnswersTest {
+    class Undelivered extends UndeliveredResponsesTest {
         @Override
         HttpAdapterBuilder serve(RaftNode node) {
             return Https.builder(node);
@@ -48,7 +48,7 @@ class OverTlsTest {
          * this deterministically.
          */
         @Override
-        void clientsThatLeaveBeforeTheirAnswerCostNothing() {}
+        void disconnectsBeforeResponseLoseNoMessage() {}
     }
 
     @Nested
@@ -61,7 +61,7 @@ class OverTlsTest {
 
         /** Disabled: the behavior inside TLS is the same, and {@link HttpsTest} covers corrupt handshakes. */
         @Override
-        void nonsenseOnTheWireLeavesNothingBehind() {}
+        void corruptRequestsLeakNothing() {}
 
         /** Disabled: thousands of handshakes take a minute. */
         @Override

@@ -53,12 +53,12 @@ class QueueRoutesTest {
                 "- | 17 | application/json | \"payload\":17",
                 "- | seventeen | text/plain; charset=utf-8 | \"payload\":\"seventeen\""
             })
-    void anyBodyComesBackAsWhatItIs(String sent, String body, String kept, String shown) throws IOException {
+    void anyBodyRoundTrips(String sent, String body, String kept, String shown) throws IOException {
         List<String> headers = sent.equals("-") ? List.of() : List.of("Content-Type: " + sent);
 
-        var answer = request("POST /queues/any/messages", headers, body);
-        assertThat(answer.status()).isEqualTo(201);
-        assertThat(answer.text()).isEqualTo("{\"id\":\"1\"}\n");
+        var response = request("POST /queues/any/messages", headers, body);
+        assertThat(response.status()).isEqualTo(201);
+        assertThat(response.text()).isEqualTo("{\"id\":\"1\"}\n");
         assertCanBeSentAgainAsShown();
         for (String line : List.of("GET /queues/any/messages", "POST /queues/any/receive")) {
             var received = request(line, List.of(), line.startsWith("POST") ? "" : null);
@@ -72,7 +72,7 @@ class QueueRoutesTest {
     }
 
     private void assertCanBeSentAgainAsShown() throws IOException {
-        JsonNode shown = shown("any");
+        JsonNode shown = firstMessage("any");
         var again = new ObjectMapper().createObjectNode();
         for (String field : List.of("contentType", "payload", "payloadBase64")) {
             if (shown.has(field)) {
@@ -83,11 +83,11 @@ class QueueRoutesTest {
                         .status())
                 .isEqualTo(201);
         again.fieldNames()
-                .forEachRemaining(
-                        field -> assertThat(shown("again").get(field)).as(field).isEqualTo(shown.get(field)));
+                .forEachRemaining(field ->
+                        assertThat(firstMessage("again").get(field)).as(field).isEqualTo(shown.get(field)));
     }
 
-    private JsonNode shown(String queue) {
+    private JsonNode firstMessage(String queue) {
         try {
             return new ObjectMapper()
                     .readTree(request("GET /queues/" + queue + "/messages", List.of(), null)
@@ -99,7 +99,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void largeMessagesComeBackWhole() throws IOException {
+    void largeMessagesRoundTrip() throws IOException {
         String text = "h\u00e9 \"\\ \n\u0001 \ud83d\ude00".repeat(20_000);
         byte[] bytes = text.getBytes(StandardCharsets.UTF_16BE);
         RawHttp.once(
@@ -116,7 +116,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void whatIsSaidAboutAMessageComesBackAsItWasSent() throws IOException {
+    void groupAndHeadersRoundTrip() throws IOException {
         for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.ISO_8859_1)) { // curl, Python
             byte[] header = "Message-Header: who=M\u00fcller".getBytes(charset);
             request("POST /queues/q/messages?group=a", List.of(new String(header, StandardCharsets.ISO_8859_1)), "1");
@@ -126,7 +126,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void whatIsNoTextIsKeptAsBytes() throws IOException {
+    void nonJsonIsReturnedAsBase64() throws IOException {
         var body = new byte[] {(byte) 0xff, 0, 1};
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), body);
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), "hi".getBytes());
@@ -148,7 +148,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void aBatchIsAllOrNone() throws IOException {
+    void batchIsAtomic() throws IOException {
         var batch =
                 request("POST /queues/orders/messages:batch", List.of(), "[1, {\"a\":[\"],[\"]}, \"x,\\\"y\", [] ]");
         assertThat(batch.status()).isEqualTo(201);
@@ -170,7 +170,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void twoLimitsSetAtOnceBothHold() throws Exception {
+    void concurrentSettingChangesBothApply() throws Exception {
         node.configureQueue("orders", new QueueSettings(9, 9)).join();
         var threads = Executors.newFixedThreadPool(2);
         for (int limit = 1; limit <= 20; limit++) {
@@ -185,7 +185,7 @@ class QueueRoutesTest {
     }
 
     @Test
-    void aQueueIsMadeShownFilledEmptiedAndDeleted() throws IOException {
+    void queueLifecycle() throws IOException {
         assertThat(request("PUT /queues/orders", List.of(), "{\"maxMessages\":1}")
                         .status())
                 .isEqualTo(201);
@@ -231,20 +231,20 @@ class QueueRoutesTest {
         "POST /queues/orders/lease,404",
         "POST /queues,405"
     })
-    void whatIsNotThereOrNotKnown(String line, int status) throws IOException {
-        var answer = request(line, List.of(), line.startsWith("PUT") ? "{\"colour\":3}" : "");
+    void invalidRequestsAreRejected(String line, int status) throws IOException {
+        var response = request(line, List.of(), line.startsWith("PUT") ? "{\"colour\":3}" : "");
 
-        assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.header("Content-Type")).isEqualTo("application/problem+json");
+        assertThat(response.status()).isEqualTo(status);
+        assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(node.queues()).isEmpty();
     }
 
     @Test
-    void aSnapshotCanBeAskedFor() throws IOException {
+    void snapshotCanBeRequested() throws IOException {
         assertThat(request("POST /snapshot", List.of(), "").status()).isEqualTo(204);
     }
 
-    private RawHttp.Answer request(String line, List<String> headers, String body) throws IOException {
+    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
         return RawHttp.once(
                 http.address(),
                 line + " HTTP/1.1",

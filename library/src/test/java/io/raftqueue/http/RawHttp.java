@@ -19,7 +19,7 @@ public final class RawHttp implements AutoCloseable {
     private final InputStream in;
 
     /** A response, with its head as received. */
-    public record Answer(int status, List<String> head, byte[] body) {
+    public record RawResponse(int status, List<String> head, byte[] body) {
         public String text() {
             return new String(body, StandardCharsets.UTF_8);
         }
@@ -45,13 +45,13 @@ public final class RawHttp implements AutoCloseable {
     }
 
     /** Sends one request, such as {@code GET /path}, on a new connection. The body may be null. */
-    public static Answer once(String address, String request, String body) throws IOException {
+    public static RawResponse once(String address, String request, String body) throws IOException {
         return once(
                 address, request + " HTTP/1.1", List.of(), body == null ? null : body.getBytes(StandardCharsets.UTF_8));
     }
 
     /** Sends one request on a new connection, adding {@code Host} unless it is given. */
-    public static Answer once(String address, String requestLine, List<String> headers, byte[] body)
+    public static RawResponse once(String address, String requestLine, List<String> headers, byte[] body)
             throws IOException {
         try (var http = new RawHttp(address)) {
             var head = new StringBuilder(requestLine).append("\r\n");
@@ -82,12 +82,12 @@ public final class RawHttp implements AutoCloseable {
         socket.getOutputStream().flush();
     }
 
-    public Answer read() throws IOException {
+    public RawResponse read() throws IOException {
         return read(false);
     }
 
     /** Reads the next response; returns null if the connection closed instead. */
-    public Answer read(boolean headOnly) throws IOException {
+    public RawResponse read(boolean headOnly) throws IOException {
         var head = new ByteArrayOutputStream();
         while (!endsHead(head.toByteArray())) {
             int b = in.read();
@@ -98,10 +98,10 @@ public final class RawHttp implements AutoCloseable {
         }
         List<String> lines =
                 Arrays.asList(head.toString(StandardCharsets.ISO_8859_1).trim().split("\r\n"));
-        var answer = new Answer(Integer.parseInt(lines.get(0).split(" ")[1]), lines, new byte[0]);
-        String length = answer.header("Content-Length");
+        var response = new RawResponse(Integer.parseInt(lines.get(0).split(" ")[1]), lines, new byte[0]);
+        String length = response.header("Content-Length");
         byte[] body = headOnly || length == null ? new byte[0] : in.readNBytes(Integer.parseInt(length));
-        return new Answer(answer.status(), lines, body);
+        return new RawResponse(response.status(), lines, body);
     }
 
     private static boolean endsHead(byte[] b) {

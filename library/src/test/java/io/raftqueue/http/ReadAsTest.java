@@ -25,7 +25,7 @@ class ReadAsTest {
         node.close();
     }
 
-    private RawHttp.Answer request(String line, List<String> headers, String body) throws IOException {
+    private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
         return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -41,18 +41,18 @@ class ReadAsTest {
         messages:batch | application/json         | [{"load":"x","key":"A-1"},2]    | payloads
         messages:batch | application/json         | {"messages":[{"payload":"x"}]}  | messages
         """)
-    void theAnswerSaysHowTheBodyWasRead(String route, String type, String body, String readAs) throws IOException {
-        RawHttp.Answer answer = request("POST /queues/q/" + route, List.of("Content-Type: " + type), body);
-        assertThat(answer.status()).isEqualTo(201);
-        assertThat(answer.header("Read-As")).startsWith(readAs);
-        assertThat(answer.header("Read-As").contains("note=")).isEqualTo(readAs.contains("note="));
+    void responseReportsHowBodyWasParsed(String route, String type, String body, String readAs) throws IOException {
+        RawHttp.RawResponse response = request("POST /queues/q/" + route, List.of("Content-Type: " + type), body);
+        assertThat(response.status()).isEqualTo(201);
+        assertThat(response.header("Read-As")).startsWith(readAs);
+        assertThat(response.header("Read-As").contains("note=")).isEqualTo(readAs.contains("note="));
     }
 
     @Test
     void aCommentNamesWhatWasDropped() throws IOException {
-        RawHttp.Answer answer = request("POST /send", List.of(), "{\"m\\u0000\\r\\nX: \\\"é\":1,\"Data\":{}}");
-        assertThat(answer.status()).isEqualTo(201);
-        assertThat(answer.header("Read-As"))
+        RawHttp.RawResponse response = request("POST /send", List.of(), "{\"m\\u0000\\r\\nX: \\\"é\":1,\"Data\":{}}");
+        assertThat(response.status()).isEqualTo(201);
+        assertThat(response.header("Read-As"))
                 .isEqualTo("comment; note=\"dropped \\\"m???X: \\\"?\\\", \\\"Data\\\";"
                         + " POST /queues/default/messages takes any message\"");
         assertThat(request("POST /send", List.of(), "{\"author\":\"a\"}").header("Read-As"))
@@ -60,7 +60,7 @@ class ReadAsTest {
     }
 
     @Test
-    void aMarkBeforeJsonIsSkipped() throws IOException {
+    void byteOrderMarkIsSkipped() throws IOException {
         request("POST /queues/default/messages", List.of(), "\ufeff{\"n\":1}");
         request("POST /queues/default/messages:batch", List.of(), "\ufeff[2]");
         request("POST /queues/default/messages:batch", List.of(), "\ufeff{\"messages\":[{\"payload\":3}]}");
@@ -71,7 +71,7 @@ class ReadAsTest {
     }
 
     @Test
-    void aQuotedKeyIsTheKey() throws IOException {
+    void quotedIdempotencyKeyIsUnquoted() throws IOException {
         String first = request("POST /queues/q/messages", List.of("Idempotency-Key: A-1"), "x")
                 .text();
         assertThat(request("POST /queues/q/messages", List.of("Idempotency-Key: \"A-1\""), "x")
@@ -92,7 +92,7 @@ class ReadAsTest {
         a=1, a=2                   | {"a":"1, a=2"}
         to=5 Main St, apt=4        | {"to":"5 Main St, apt=4"}
         """)
-    void severalMessageHeadersMayComeAsOne(String header, String kept) throws IOException {
+    void joinedMessageHeadersAreSplit(String header, String kept) throws IOException {
         byte[] sent = ("Message-Header: " + header).getBytes(StandardCharsets.UTF_8);
         request("POST /queues/q/messages", List.of(new String(sent, StandardCharsets.ISO_8859_1)), "x");
         assertThat(request("POST /queues/q/receive", List.of(), "").text()).contains("\"headers\":" + kept);
@@ -100,14 +100,14 @@ class ReadAsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Sec-Fetch-Mode: cors", "User-Agent: Deno/2.1.4", "User-Agent: Bun/1.1.42"})
-    void fetchMakesOneHeaderOfSeveralWhateverTheyHave(String fetch) throws IOException {
+    void headersJoinedByFetchAreSplitDespiteSpaces(String fetch) throws IOException {
         request("POST /queues/q/messages", List.of(fetch, "Message-Header: who=John Doe, source=shop"), "x");
         assertThat(request("POST /queues/q/receive", List.of(), "").text())
                 .contains("\"headers\":{\"source\":\"shop\",\"who\":\"John Doe\"}");
     }
 
     @Test
-    void aHeaderOfTheStatedLengthArrives() throws IOException {
+    void headersUpToDocumentedLimitAreAccepted() throws IOException {
         String value = "v".repeat((64 << 10) - 100);
         List<String> many = IntStream.range(0, 100)
                 .mapToObj(i -> "Message-Header: h" + i + "=" + i)
@@ -118,7 +118,7 @@ class ReadAsTest {
     }
 
     @Test
-    void aBatchSaysWhereItIsWrong() throws IOException {
+    void batchErrorReportsPosition() throws IOException {
         assertThat(request("POST /queues/q/messages:batch", List.of(), "[{\"id\":1},\n{\"id\":2,}]")
                         .text())
                 .contains("line 2, column");

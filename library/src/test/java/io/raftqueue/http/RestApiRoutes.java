@@ -12,9 +12,10 @@ final class RestApiRoutes {
 
     static Routes of(RaftNode node) {
         var routes = new Routes(1);
-        var guard = new AccessControl(null, null, false);
+        var accessControl = new AccessControl(null, null, false);
         new RestApi(node)
-                .install(new Protocol.Context(routes, null, guard, Runnable::run, call -> "", (seconds, task) -> {}));
+                .install(new Protocol.Context(
+                        routes, null, accessControl, Runnable::run, call -> "", (seconds, task) -> {}));
         return routes;
     }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The beans that real nodes register automatically. */
 @Timeout(180)
 class ClusterBeansTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
 
@@ -45,19 +45,19 @@ class ClusterBeansTest {
     }
 
     @Test
-    void aClusterSeenThroughItsBeans() throws Exception {
+    void beansReflectClusterState() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.queue(1).send("a");
             for (int node = 1; node <= 3; node++) {
                 ObjectName queue = orders(node);
-                await().atMost(PATIENCE).until(() -> server.isRegistered(queue));
-                await().atMost(PATIENCE)
+                await().atMost(TIMEOUT).until(() -> server.isRegistered(queue));
+                await().atMost(TIMEOUT)
                         .until(() -> server.getAttribute(queue, "Depth").equals(1L));
                 assertThat(server.getAttribute(name(node), "Leader")).isEqualTo(ClusterFixture.id(leader));
                 assertThat(server.getAttribute(name(node), "Ready")).isEqualTo(true);
             }
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> server.getAttribute(name(leader), "Summary")
                             .toString()
                             .contains("Follower lag 0"));
@@ -65,7 +65,7 @@ class ClusterBeansTest {
             assertThat((double) server.getAttribute(name(1), "CommitP99Millis")).isPositive();
             assertThat((long) server.getAttribute(name(leader), "DiskFreeBytes"))
                     .isPositive();
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() ->
                             server.getAttribute(name(leader), "LogBytes").equals(logFiles(cluster.directory(leader))));
             assertThat(server.invoke(name(leader), "snapshot", null, null).toString())
@@ -88,7 +88,7 @@ class ClusterBeansTest {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.queue(leader).send("a");
-            await().atMost(PATIENCE).until(() -> server.isRegistered(orders(leader)));
+            await().atMost(TIMEOUT).until(() -> server.isRegistered(orders(leader)));
             for (int node = 1; node <= 3; node++) {
                 if (node != leader) {
                     cluster.kill(node);
@@ -107,29 +107,29 @@ class ClusterBeansTest {
                 }
             }
             assertThat(slowest).hasSizeGreaterThan(30).allMatch(read -> read.getValue() < 50);
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> server.getAttribute(name(leader), "Ready").equals(false));
         }
     }
 
     @Test
-    void aConsoleBringsInAndRemovesMembersAndSeesWhy() throws Exception {
+    void membershipOperationsWorkAndExplainErrors() throws Exception {
         try (var cluster = new ClusterFixture(directory, 2)) {
             cluster.startAt(1, builder -> builder.bootstrap());
-            cluster.node(1).awaitReady(PATIENCE);
+            cluster.node(1).awaitReady(TIMEOUT);
             cluster.startAt(2, builder -> builder.awaitJoin());
-            var heard = Collections.synchronizedList(new ArrayList<String>());
+            var types = Collections.synchronizedList(new ArrayList<String>());
             var events = new LinkedBlockingQueue<Notification>();
             server.addNotificationListener(
                     name(1),
                     (event, handback) -> {
-                        heard.add(event.getType());
+                        types.add(event.getType());
                         events.add(event);
                     },
                     null,
                     null);
             assertThat(invoke("join", "node02", cluster.raftAddress(2))).isEqualTo("node02 is a voter");
-            await().atMost(PATIENCE).until(() -> heard.contains("io.raftqueue.members"));
+            await().atMost(TIMEOUT).until(() -> types.contains("io.raftqueue.members"));
             assertThatThrownBy(() -> invoke("remove", "node09"))
                     .isInstanceOf(RuntimeMBeanException.class)
                     .hasRootCauseInstanceOf(IllegalStateException.class)
@@ -141,7 +141,7 @@ class ClusterBeansTest {
                     .rootCause()
                     .hasMessageContaining("only the leader can transfer leadership, and the leader is node02");
             assertThat(invoke("remove", "node02")).isEqualTo("node02 is no longer a member");
-            await().atMost(PATIENCE)
+            await().atMost(TIMEOUT)
                     .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
             assertThat(events.stream().map(Notification::getMessage).collect(Collectors.joining("; ")))
                     .contains("members are node01=" + cluster.raftAddress(1) + ", node02=" + cluster.raftAddress(2));

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeListener;
 import io.raftqueue.SendOptions;
-import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ class NodeBeansTest {
     private static final String ORDERS = "io.raftqueue:type=Queue,node=node01,name=orders";
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture lone = new SingleNodeFixture();
     private final NodeBeans beans = NodeBeans.register(lone.node);
 
     @AfterEach
@@ -76,7 +76,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void queuesComeAndGoWithTheNodes() {
+    void queueBeansFollowQueueLifecycle() {
         assertThat(names()).containsExactly(NODE);
         lone.queue().send("a");
         await().until(() -> names().equals(Set.of(NODE, ORDERS)));
@@ -85,7 +85,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void aConsoleShowsAttributesAndOperationsByName() throws Exception {
+    void attributesAndOperationsAreSorted() throws Exception {
         MBeanInfo node = server.getMBeanInfo(new ObjectName(NODE));
         assertThat(node.getAttributes())
                 .extracting(MBeanAttributeInfo::getName)
@@ -97,7 +97,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void figuresAreNumbers() throws Exception {
+    void statsAreNumeric() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         assertThat(attribute(ORDERS, "Depth")).isEqualTo(2L);
@@ -113,7 +113,7 @@ class NodeBeansTest {
 
     /** The first read must return a rate, not 0 for lack of an earlier sample. */
     @Test
-    void ratesAreRightAtTheFirstReading() throws Exception {
+    void ratesAreAvailableOnFirstRead() throws Exception {
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
         lone.queue().sendAll(List.of("b", "c", "d"));
@@ -123,7 +123,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void anOperatorFindsThePoisonMessageAndPutsItBack() throws Exception {
+    void poisonMessageIsInspectedAndRequeued() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         invoke(ORDERS, "changeSetting", "maxDeliveries", "1");
@@ -155,7 +155,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void aQueueThatWorkersEmptyHasARate() throws Exception {
+    void ackRateCountsWorkers() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         assertThat(attribute(ORDERS, "AcknowledgedPerSecond")).isEqualTo(0.0);
@@ -181,19 +181,19 @@ class NodeBeansTest {
     /** The node raises one event when the change is appended, and another when it is committed. */
     @Test
     void aChangeOfMembersIsNotifiedOnce() throws Exception {
-        var heard = new LinkedBlockingQueue<Notification>();
+        var notifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
-                new ObjectName(NODE), (notification, handback) -> heard.add(notification), null, null);
+                new ObjectName(NODE), (notification, handback) -> notifications.add(notification), null, null);
         NodeListener events = lone.replica.listener();
         events.membersChanged(lone.node.status().members());
         events.membersChanged(lone.node.status().members());
         events.diskTrouble("the next event");
-        assertThat(heard.take().getType()).isEqualTo("io.raftqueue.members");
-        assertThat(heard.take().getMessage()).isEqualTo("the next event");
+        assertThat(notifications.take().getType()).isEqualTo("io.raftqueue.members");
+        assertThat(notifications.take().getMessage()).isEqualTo("the next event");
     }
 
     @Test
-    void operationsDoWhatTheySay() throws Exception {
+    void operationsTakeEffect() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         assertThat((Object[]) invoke(ORDERS, "browse", 1)).hasSize(1);
@@ -211,7 +211,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void whatIsSetAsideAndTheQueueItselfCanBeRemoved() throws Exception {
+    void deadLettersAndQueueCanBeDeleted() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         lone.queue().lease().reject("no such customer");
@@ -222,7 +222,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void settingsAreShownAsTheyAreTyped() throws Exception {
+    void settingsAreShownInInputFormat() throws Exception {
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
         invoke(ORDERS, "changeSetting", "lease", "120s");
@@ -232,7 +232,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void twoSettingsChangedAtOnceBothHold() throws Exception {
+    void concurrentSettingChangesBothApply() throws Exception {
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
         lone.replica.hold();
@@ -249,7 +249,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void attributesAreReadAtOnceWithoutAMajority() throws Exception {
+    void attributesDoNotBlockWithoutMajority() throws Exception {
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
         lone.replica.leaderless(true);
@@ -287,7 +287,7 @@ class NodeBeansTest {
 
     /** A console passes null or an empty string for a field that was left empty. */
     @Test
-    void everyOperationSaysWhichArgumentIsMissing() throws Exception {
+    void everyOperationNamesMissingArgument() throws Exception {
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
         for (String bean : List.of(NODE, ORDERS)) {
@@ -303,13 +303,13 @@ class NodeBeansTest {
         assertThat(lone.node.queues().get(0).depth()).isEqualTo(1);
     }
 
-    private void assertMissing(String bean, MBeanOperationInfo operation, int missing, Object given) {
+    private void assertMissing(String bean, MBeanOperationInfo operation, int missing, Object argument) {
         MBeanParameterInfo[] parameters = operation.getSignature();
         String[] types = Stream.of(parameters).map(MBeanParameterInfo::getType).toArray(String[]::new);
         Object[] arguments = Stream.of(types)
                 .map(type -> type.equals("int") ? (Object) 1 : type.equals("long") ? (Object) 1L : "orders")
                 .toArray();
-        arguments[missing] = given;
+        arguments[missing] = argument;
         String description = parameters[missing].getDescription();
         assertThatThrownBy(() -> server.invoke(new ObjectName(bean), operation.getName(), arguments, types))
                 .as("%s without %s", operation.getName(), parameters[missing].getName())
@@ -327,28 +327,30 @@ class NodeBeansTest {
 
     @Test
     void eventsAreNotifications() throws Exception {
-        var heard = new LinkedBlockingQueue<Notification>();
+        var notifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
-                new ObjectName(NODE), (notification, handback) -> heard.add(notification), null, null);
+                new ObjectName(NODE), (notification, handback) -> notifications.add(notification), null, null);
         lone.node.configureQueue("orders", new io.raftqueue.QueueSettings(1, 0)).join();
         lone.queue().send("a");
         await().until(() -> names().contains(ORDERS));
-        var heardOfQueue = new LinkedBlockingQueue<Notification>();
+        var queueNotifications = new LinkedBlockingQueue<Notification>();
         server.addNotificationListener(
-                new ObjectName(ORDERS), (notification, handback) -> heardOfQueue.add(notification), null, null);
+                new ObjectName(ORDERS), (notification, handback) -> queueNotifications.add(notification), null, null);
         assertThatThrownBy(() -> lone.queue().send("b")).hasMessageContaining("queue orders is full");
-        Notification full = heard.take();
+        Notification full = notifications.take();
         assertThat(full.getType()).isEqualTo("io.raftqueue.queue.full");
         assertThat(full.getMessage()).isEqualTo("queue orders is full: sends are rejected");
         assertThat(full.getSource()).isEqualTo(new ObjectName(NODE));
-        assertThat(heardOfQueue.take().getSource()).isEqualTo(new ObjectName(ORDERS));
+        assertThat(queueNotifications.take().getSource()).isEqualTo(new ObjectName(ORDERS));
         lone.replica.fail(new java.io.IOException("Input/output error"));
-        assertThat(heard.take().getMessage()).contains("failed permanently").contains("Input/output error");
+        assertThat(notifications.take().getMessage())
+                .contains("failed permanently")
+                .contains("Input/output error");
     }
 
     @Test
-    void aNodeOfTheSameNameGetsAnInstanceOfItsOwn() {
-        try (var twin = new LoneNode();
+    void duplicateNodeNameGetsInstanceKey() {
+        try (var twin = new SingleNodeFixture();
                 var twinBeans = NodeBeans.register(twin.node)) {
             lone.queue().send("a");
             twin.queue().send("b");
@@ -367,7 +369,7 @@ class NodeBeansTest {
     }
 
     @Test
-    void aConsoleWithoutOurClassesUnderstandsEverything() throws Exception {
+    void consoleNeedsNoLibraryClasses() throws Exception {
         lone.queue().sendAll(List.of("a", "b"));
         await().until(() -> names().contains(ORDERS));
         JMXConnectorServer connector = JMXConnectorServerFactory.newJMXConnectorServer(

@@ -23,7 +23,7 @@ public final class FreeAddresses {
     }
 
     /** Reverses {@link #free}. */
-    public String asInThePage(String text) {
+    public String restore(String text) {
         String shown = text;
         for (Map.Entry<String, Integer> each : ports.entrySet()) {
             shown = shown.replace("localhost:" + each.getValue(), each.getKey());

@@ -3,7 +3,7 @@ package io.raftqueue.pages;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import io.raftqueue.pages.SnippetProgram.Surroundings;
+import io.raftqueue.pages.SnippetProgram.Fixture;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class JavaSnippetsTest {
-    private static final String BEFORE = "package io.raftqueue.pages; import java.nio.file.*; import java.time.*;"
+    private static final String PREAMBLE = "package io.raftqueue.pages; import java.nio.file.*; import java.time.*;"
             + " import java.util.*; import java.util.concurrent.*; import io.raftqueue.*; import io.raftqueue.codec.*;"
             + " import io.raftqueue.http.*; import io.raftqueue.testing.*; import io.opentelemetry.context.*; import io.opentelemetry.context.propagation.*;"
             + " import io.opentelemetry.api.trace.propagation.*; public class %s extends SnippetProgram { protected void run() throws Exception {\n";
@@ -78,9 +78,10 @@ class JavaSnippetsTest {
 
     private static List<Page.Block> javadoc() throws IOException {
         List<Page.Block> examples = new ArrayList<>();
-        for (String room : List.of("", "http", "codec", "testing")) {
-            try (Stream<Path> sources = Files.list(
-                    Path.of("src/main/java/io/raftqueue").resolve(room).toAbsolutePath())) {
+        for (String packageDirectory : List.of("", "http", "codec", "testing")) {
+            try (Stream<Path> sources = Files.list(Path.of("src/main/java/io/raftqueue")
+                    .resolve(packageDirectory)
+                    .toAbsolutePath())) {
                 for (Path source : sources.filter(each -> each.toString().endsWith(".java"))
                         .sorted()
                         .toList()) {
@@ -105,7 +106,7 @@ class JavaSnippetsTest {
                     .replace("System.getenv(", "environment(")
                     .replace("worker.join()", "stop(worker)");
             sources.add(Files.writeString(
-                    directory.resolve(name(example) + ".java"), BEFORE.formatted(name(example)) + program + "}}\n"));
+                    directory.resolve(name(example) + ".java"), PREAMBLE.formatted(name(example)) + program + "}}\n"));
         }
         var compiler = ToolProvider.getSystemJavaCompiler();
         var errors = new DiagnosticCollector<JavaFileObject>();
@@ -127,7 +128,7 @@ class JavaSnippetsTest {
     private void run(Page.Block example, Class<?> program) throws Exception {
         List<String> nodes =
                 example.text().contains("getenv") ? List.of("node01", "node02", "node03") : List.of("node01");
-        var surroundings = new Surroundings(
+        var fixture = new Fixture(
                 directory.resolve("data-" + name(example)),
                 example.text().contains("subscribe("),
                 new CyclicBarrier(nodes.size()),
@@ -138,7 +139,7 @@ class JavaSnippetsTest {
             for (String node : nodes) {
                 var one = (SnippetProgram) program.getConstructor().newInstance();
                 running.add(threads.submit(() -> {
-                    one.runAs(node, surroundings);
+                    one.runAs(node, fixture);
                     return null;
                 }));
             }

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 /** Checks the links in the manual. */
 class LinksTest {
     @Test
-    void everyLinkLeadsSomewhere() throws Exception {
+    void everyLinkResolves() throws Exception {
         List<String> dead = new ArrayList<>();
         int links = 0;
         for (Page page : Page.all()) {
             for (Page.Link link : page.links()) {
                 links++;
-                if (!link.target().startsWith("https://") && !leadsSomewhere(page, URI.create(link.target()))) {
+                if (!link.target().startsWith("https://") && !resolves(page, URI.create(link.target()))) {
                     dead.add(page + ":" + link.line() + " " + link.target());
                 }
             }
@@ -28,7 +28,7 @@ class LinksTest {
         assertThat(links).isGreaterThan(50);
     }
 
-    private static boolean leadsSomewhere(Page page, URI link) throws IOException {
+    private static boolean resolves(Page page, URI link) throws IOException {
         Path file = link.getPath().isEmpty()
                 ? page.file()
                 : page.file().resolveSibling(link.getPath()).normalize();
@@ -41,7 +41,7 @@ class LinksTest {
     }
 
     @Test
-    void theFirstPageIsShortAndReachesAllOthers() throws Exception {
+    void readmeIsShortAndLinksEveryPage() throws Exception {
         Page first = Page.of("README.md");
         assertThat(first.lines()).hasSizeLessThanOrEqualTo(200);
         assertThat(first.links().stream()

@@ -26,7 +26,7 @@ class NamesTest {
             + "|(?<=^ {8})([A-Z][a-z]\\w+)(?= {2,})");
 
     private static final Pattern CODE_IN_JAVADOC = Pattern.compile("\\{@code\\s+([A-Z]\\w*[a-z]\\w*)}");
-    private static final List<String> PACKAGES_OF_OTHERS =
+    private static final List<String> THIRD_PARTY_PACKAGES =
             List.of("org.jgroups.", "org.jgroups.raft.", "org.jgroups.raft.blocks.", "org.jgroups.protocols.raft.");
 
     /** The text of each source file, by the name of its class. */
@@ -46,7 +46,7 @@ class NamesTest {
     }
 
     /** Returns each match with its location. */
-    private static Map<String, String> named(Pattern pattern, List<Page> pages) {
+    private static Map<String, String> matches(Pattern pattern, List<Page> pages) {
         Map<String, String> found = new HashMap<>();
         for (Page page : pages) {
             for (int i = 0; i < page.lines().size(); i++) {
@@ -68,9 +68,9 @@ class NamesTest {
         if (SOURCES.containsKey(name)) {
             return true;
         }
-        return PACKAGES_OF_OTHERS.stream().anyMatch(room -> {
+        return THIRD_PARTY_PACKAGES.stream().anyMatch(prefix -> {
             try {
-                Class.forName(room + name, false, NamesTest.class.getClassLoader());
+                Class.forName(prefix + name, false, NamesTest.class.getClassLoader());
                 return true;
             } catch (ClassNotFoundException e) {
                 return false;
@@ -80,7 +80,7 @@ class NamesTest {
 
     @Test
     void everyClassOfTheDesignExists() throws Exception {
-        Map<String, String> classes = named(
+        Map<String, String> classes = matches(
                 CLASSES,
                 List.of(
                         Page.of("library/docs/design.md"),
@@ -92,7 +92,7 @@ class NamesTest {
     }
 
     @Test
-    void everyClassInTheDescriptionOfAPackageExists() throws Exception {
+    void everyClassInPackageInfoExists() throws Exception {
         List<Page> descriptions = new ArrayList<>();
         try (Stream<Path> files = Files.walk(Page.ROOT.resolve("library/src/main/java"))) {
             for (Path file :
@@ -100,13 +100,13 @@ class NamesTest {
                 descriptions.add(Page.of(Page.ROOT.relativize(file).toString()));
             }
         }
-        Map<String, String> classes = named(CODE_IN_JAVADOC, descriptions);
+        Map<String, String> classes = matches(CODE_IN_JAVADOC, descriptions);
         classes.keySet().removeIf(NamesTest::isClass);
         assertThat(classes).isEmpty();
     }
 
     @Test
-    void theMapOfTheCodeHasEveryPackage() throws Exception {
+    void packageMapListsEveryPackage() throws Exception {
         List<String> packages = new ArrayList<>();
         for (List<String> row : Page.of("library/docs/design.md").tables("## Package map")) {
             packages.addAll(Page.code(row.get(0)));
@@ -128,7 +128,7 @@ class NamesTest {
     @Test
     void everyTestExists() throws Exception {
         List<String> missing = new ArrayList<>();
-        named(TESTS, Page.all()).forEach((names, where) -> {
+        matches(TESTS, Page.all()).forEach((names, where) -> {
             String method = names.contains("#") ? names.substring(names.indexOf('#') + 1) : "";
             for (String name : names.replaceFirst("#.*", "").split(",")) {
                 if (!SOURCES.getOrDefault(name, "").contains(method.isEmpty() ? "class " + name : "void " + method)) {
@@ -144,7 +144,7 @@ class NamesTest {
         String known = String.join("\n", SOURCES.values())
                 + Files.readString(Page.ROOT.resolve("pom.xml"))
                 + " jdk.serialFilter logback.configurationFile java.rmi.server.hostname";
-        Map<String, String> properties = named(PROPERTIES, Page.all());
+        Map<String, String> properties = matches(PROPERTIES, Page.all());
         properties.keySet().removeIf(name -> name.startsWith("com.sun.management.") || known.contains(name));
         assertThat(properties).isEmpty();
     }

@@ -29,7 +29,7 @@ public record Page(Path file, List<String> lines) {
      * @param output the expected output: the block that immediately follows, or an empty string
      * @param isOutput whether this block is the expected output of the previous one
      */
-    public record Block(Page page, String language, int line, String text, String shows, boolean isShown) {
+    public record Block(Page page, String language, int line, String text, String output, boolean isOutput) {
         @Override
         public String toString() {
             return page + ":" + line;
@@ -65,14 +65,14 @@ public record Page(Path file, List<String> lines) {
                 continue;
             }
             int end = end(i);
-            boolean prints =
+            boolean hasOutput =
                     end + 1 < lines.size() && FENCE.matcher(lines.get(end + 1)).matches();
-            String next = prints ? lines.get(end + 1).substring(3) : "sh";
-            String shows = Set.of("sh", "java", "xml").contains(next) ? "" : text(end + 1);
-            boolean isShown = !blocks.isEmpty()
-                    && !blocks.get(blocks.size() - 1).shows().isEmpty()
+            String next = hasOutput ? lines.get(end + 1).substring(3) : "sh";
+            String output = Set.of("sh", "java", "xml").contains(next) ? "" : text(end + 1);
+            boolean isOutput = !blocks.isEmpty()
+                    && !blocks.get(blocks.size() - 1).output().isEmpty()
                     && lines.get(i - 1).equals("```");
-            blocks.add(new Block(this, lines.get(i).substring(3), i + 2, text(i), shows, isShown));
+            blocks.add(new Block(this, lines.get(i).substring(3), i + 2, text(i), output, isOutput));
             i = end;
         }
         return blocks;

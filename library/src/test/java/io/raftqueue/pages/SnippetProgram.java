@@ -33,7 +33,7 @@ public abstract class SnippetProgram {
      *
      * @param worker whether the example starts a worker
      */
-    public record Surroundings(Path directory, boolean worker, CyclicBarrier allNodes, CountDownLatch shipped) {}
+    public record Fixture(Path directory, boolean worker, CyclicBarrier allNodes, CountDownLatch shipped) {}
 
     protected final Order order = new Order("A-17", 100);
     protected final Invoice invoice = new Invoice("A-17");
@@ -41,7 +41,7 @@ public abstract class SnippetProgram {
     protected RaftQueue<Invoice> invoices;
     protected RaftQueue<String> mails;
     protected Delivery<Order> delivery;
-    private Surroundings surroundings;
+    private Fixture fixture;
     private String self;
     private HttpAdapter http;
 
@@ -51,14 +51,14 @@ public abstract class SnippetProgram {
     /** The example itself. */
     protected abstract void run() throws Exception;
 
-    final void runAs(String nodeName, Surroundings common) throws Exception {
+    final void runAs(String nodeName, Fixture common) throws Exception {
         self = nodeName;
-        surroundings = common;
-        try (RaftNode own = RaftNode.temporary()) {
-            node = own;
-            orders = own.queue("orders", Order.class);
-            invoices = own.queue("invoices", Invoice.class);
-            mails = own.queue("mails", PayloadCodec.string());
+        fixture = common;
+        try (RaftNode temporary = RaftNode.temporary()) {
+            node = temporary;
+            orders = temporary.queue("orders", Order.class);
+            invoices = temporary.queue("invoices", Invoice.class);
+            mails = temporary.queue("mails", PayloadCodec.string());
             orders.sendAll(List.of(new Order("A-1", 990), new Order("A-2", 1290), new Order("A-3", 50)));
             delivery = orders.lease();
             run();
@@ -81,9 +81,9 @@ public abstract class SnippetProgram {
     }
 
     /** Replaces {@link Path#of} with a temporary path of this node. */
-    protected final Path place(String path) {
-        Path place = surroundings.directory().resolve(self).resolve(path.replaceFirst("^/", ""));
-        return path.endsWith(".pem") ? certificate(place) : place;
+    protected final Path tempPath(String path) {
+        Path resolved = fixture.directory().resolve(self).resolve(path.replaceFirst("^/", ""));
+        return path.endsWith(".pem") ? certificate(resolved) : resolved;
     }
 
     private Path certificate(Path file) {
@@ -96,7 +96,7 @@ public abstract class SnippetProgram {
     }
 
     protected final void ship(Object shipped) {
-        surroundings.shipped().countDown();
+        fixture.shipped().countDown();
     }
 
     /** Replaces {@link Worker#join()}: waits until an order was shipped, then closes the worker. */
@@ -113,15 +113,15 @@ public abstract class SnippetProgram {
         queue.awaitReady(Duration.ofSeconds(30));
         if (self.equals("node01")) {
             ((RaftQueue<Order>) queue).send(order);
-        } else if (self.equals("node03") && !surroundings.worker()) {
+        } else if (self.equals("node03") && !fixture.worker()) {
             ship(queue.take());
         }
         awaitShipping();
     }
 
     private void awaitShipping() throws InterruptedException, BrokenBarrierException, TimeoutException {
-        if (surroundings.shipped().await(30, TimeUnit.SECONDS)) {
-            surroundings.allNodes().await(30, TimeUnit.SECONDS);
+        if (fixture.shipped().await(30, TimeUnit.SECONDS)) {
+            fixture.allNodes().await(30, TimeUnit.SECONDS);
         } else {
             throw new AssertionError("the order was not shipped");
         }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** Checks the manual's reference tables against the product. */
 class TablesTest {
     @Test
-    void everySettingOfAQueueStandsThereWithItsDefault() throws Exception {
+    void everyQueueSettingIsDocumentedWithItsDefault() throws Exception {
         List<String> page = new ArrayList<>();
         for (List<String> row : Page.of("library/docs/settings.md").tables("## Reference")) {
             page.add(Page.code(row.get(0)).get(0) + " " + row.get(1).replaceFirst(",.*", ""));
@@ -49,7 +49,7 @@ class TablesTest {
     }
 
     @Test
-    void everySettingOfANodeStandsThere() throws Exception {
+    void everyNodeOptionIsDocumented() throws Exception {
         Set<String> page = new TreeSet<>();
         for (List<String> row :
                 Page.of("library/docs/embedding.md").tables("## Bootstrap modes", "## Builder options")) {
@@ -63,7 +63,7 @@ class TablesTest {
     }
 
     @Test
-    void everyAttributeAndOperationOfTheBeansStandsThere() throws Exception {
+    void everyMBeanMemberIsDocumented() throws Exception {
         List<List<String>> rows = Page.of("server-launcher/docs/jmx.md").tables("## MBeans");
         try (RaftNode node = RaftNode.temporary()) {
             node.queue("default", io.raftqueue.codec.PayloadCodec.string()).send("a");
@@ -103,7 +103,7 @@ class TablesTest {
 
     /** OpenApiTest compares openapi.json with the routes that are served. */
     @Test
-    void everyMethodOfEachHttpPathStandsThere() throws Exception {
+    void everyHttpRouteIsDocumented() throws Exception {
         Map<String, Set<String>> page = new HashMap<>();
         for (String heading : List.of("## Comments", "## Messages and queues", "## Workers", "## Administration")) {
             for (List<String> row : Page.of("server-launcher/docs/http-api.md").tables(heading)) {

@@ -31,7 +31,7 @@ final class PublicApi {
     private static final Pattern DOCUMENTED =
             Pattern.compile("io/raftqueue/((codec|http|jmx|testing)/)?[A-Z][^/]*\\.class");
 
-    private static final Set<String> OF_ANY_OBJECT = Set.of("equals", "hashCode", "toString");
+    private static final Set<String> OBJECT_METHODS = Set.of("equals", "hashCode", "toString");
 
     private PublicApi() {}
 
@@ -83,32 +83,34 @@ final class PublicApi {
     }
 
     private static void describe(Class<?> type, SortedSet<String> lines) {
-        String of = type.getName();
-        lines.add(of + " is " + (type.isInterface() ? "an interface" : "a class"));
-        for (Class<?> above = type.getSuperclass(); above != null; above = above.getSuperclass()) {
-            if (above != Object.class) {
-                lines.add(of + " extends " + above.getName());
+        String typeName = type.getName();
+        lines.add(typeName + " is " + (type.isInterface() ? "an interface" : "a class"));
+        for (Class<?> supertype = type.getSuperclass(); supertype != null; supertype = supertype.getSuperclass()) {
+            if (supertype != Object.class) {
+                lines.add(typeName + " extends " + supertype.getName());
             }
         }
-        for (Class<?> above : type.getInterfaces()) {
-            lines.add(of + " extends " + above.getName());
+        for (Class<?> supertype : type.getInterfaces()) {
+            lines.add(typeName + " extends " + supertype.getName());
         }
-        for (Constructor<?> made : type.getConstructors()) {
-            lines.add(of + " new(" + types(made.getParameterTypes()) + ")" + checkedExceptions(made));
+        for (Constructor<?> constructor : type.getConstructors()) {
+            lines.add(
+                    typeName + " new(" + types(constructor.getParameterTypes()) + ")" + checkedExceptions(constructor));
         }
         for (Field field : type.getFields()) {
             if (field.getDeclaringClass().getName().startsWith("io.raftqueue")) {
-                lines.add(of + " " + (Modifier.isStatic(field.getModifiers()) ? "static " : "")
+                lines.add(typeName + " " + (Modifier.isStatic(field.getModifiers()) ? "static " : "")
                         + field.getType().getName() + " " + field.getName());
             }
         }
         for (Method method : type.getMethods()) {
-            boolean own = method.getDeclaringClass().getName().startsWith("io.raftqueue");
-            if (own && !method.isSynthetic() && !OF_ANY_OBJECT.contains(method.getName())) {
-                lines.add(of + " " + (Modifier.isStatic(method.getModifiers()) ? "static " : "") + signature(method));
+            boolean declaredHere = method.getDeclaringClass().getName().startsWith("io.raftqueue");
+            if (declaredHere && !method.isSynthetic() && !OBJECT_METHODS.contains(method.getName())) {
+                lines.add(typeName + " " + (Modifier.isStatic(method.getModifiers()) ? "static " : "")
+                        + signature(method));
             }
             if (type.isInterface() && Modifier.isAbstract(method.getModifiers())) {
-                lines.add(of + " is implemented with " + signature(method));
+                lines.add(typeName + " is implemented with " + signature(method));
             }
         }
     }

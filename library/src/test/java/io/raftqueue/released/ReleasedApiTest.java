@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A program written against a release still compiles and runs. */
 class ReleasedApiTest {
-    private static final String TO_WRITE = " is implemented with ";
+    private static final String ABSTRACT_METHOD = " is implemented with ";
 
     /** Removed on purpose; the changelog names the replacement. */
-    private static final Set<String> GONE = Set.of(
+    private static final Set<String> REMOVED = Set.of(
             // A static key() and a key() of given options cannot both exist.
             "io.raftqueue.SendOptions static io.raftqueue.SendOptions key(java.lang.String)");
 
@@ -32,7 +32,7 @@ class ReleasedApiTest {
         }
     }
 
-    private static SortedSet<String> now() throws IOException, URISyntaxException, ClassNotFoundException {
+    private static SortedSet<String> current() throws IOException, URISyntaxException, ClassNotFoundException {
         Path classes = Path.of(RaftQueue.class
                 .getProtectionDomain()
                 .getCodeSource()
@@ -43,12 +43,12 @@ class ReleasedApiTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
-    void whatItOfferedIsThere(String release) throws Exception {
-        SortedSet<String> gone = new TreeSet<>(recorded(release));
-        gone.removeIf(line -> line.contains(TO_WRITE));
-        gone.removeAll(now());
-        gone.removeAll(GONE);
-        assertThat(gone)
+    void releasedApiStillExists(String release) throws Exception {
+        SortedSet<String> missing = new TreeSet<>(recorded(release));
+        missing.removeIf(line -> line.contains(ABSTRACT_METHOD));
+        missing.removeAll(current());
+        missing.removeAll(REMOVED);
+        assertThat(missing)
                 .as("API of release %s that is missing: restore it, deprecated if it has a successor", release)
                 .isEmpty();
     }
@@ -56,12 +56,12 @@ class ReleasedApiTest {
     /** Applications implement the interfaces in their tests. */
     @ParameterizedTest
     @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
-    void whatImplementedItsInterfacesStillDoes(String release) throws Exception {
+    void releasedInterfacesGainNoAbstractMethod(String release) throws Exception {
         List<String> before = recorded(release);
-        SortedSet<String> added = new TreeSet<>(now());
-        added.removeIf(line -> !line.contains(TO_WRITE)
+        SortedSet<String> added = new TreeSet<>(current());
+        added.removeIf(line -> !line.contains(ABSTRACT_METHOD)
                 || line.contains("MXBean")
-                || !before.contains(line.substring(0, line.indexOf(TO_WRITE)) + " is an interface"));
+                || !before.contains(line.substring(0, line.indexOf(ABSTRACT_METHOD)) + " is an interface"));
         added.removeAll(before);
         assertThat(added)
                 .as("abstract methods added since release %s: make them default methods", release)

@@ -71,7 +71,7 @@ class ReleasedDirectoriesTest {
         }
     }
 
-    private static void mailsFrom(RaftNode node, int first) throws InterruptedException {
+    private static void assertMailsFrom(RaftNode node, int first) throws InterruptedException {
         List<String> mails = takeAll(node.queue("mails", String.class)).stream()
                 .map(Message::payload)
                 .toList();
@@ -109,7 +109,7 @@ class ReleasedDirectoriesTest {
             assertThat(ids(found)).containsExactly("A-2", "A-3", "A-4", "A-5", "A-6", "A-7", "A-8");
             assertThat(found.get(0).headers()).containsEntry("source", "shop");
             assertThat(found.get(5).key()).isEqualTo("order-7");
-            mailsFrom(node, 1);
+            assertMailsFrom(node, 1);
         }
     }
 
@@ -154,7 +154,7 @@ class ReleasedDirectoriesTest {
                         .as("the group of %s is busy", first)
                         .containsExactly("A-4", "A-5", "A-6", "A-7", "A-11");
             }
-            mailsFrom(node, 1);
+            assertMailsFrom(node, 1);
         }
     }
 
@@ -208,7 +208,7 @@ class ReleasedDirectoriesTest {
         assertThat(found.get(1).key()).isEqualTo("order-4");
         assertThat(found.get(1).headers()).containsEntry("source", "shop");
         assertThat(orders.send(new Order("A-8", 800))).isGreaterThan(7);
-        mailsFrom(node, 1);
+        assertMailsFrom(node, 1);
     }
 
     /** Leases until it gets the message with this id, then releases the others. */

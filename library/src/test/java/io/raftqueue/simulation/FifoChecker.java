@@ -59,9 +59,9 @@ public final class FifoChecker {
     }
 
     /** Returns the violations in the history. */
-    public List<String> verdicts() {
-        List<String> wrong = new ArrayList<>();
-        Map<Long, Take> takeOf = takesByValue(wrong);
+    public List<String> violations() {
+        List<String> violations = new ArrayList<>();
+        Map<Long, Take> takeOf = takesByValue(violations);
         List<Send> missing = new ArrayList<>();
         List<Send> seen = new ArrayList<>();
         for (Send s : sends) {
@@ -72,15 +72,15 @@ public final class FifoChecker {
             }
         }
         if (missing.size() > unknownTakes) {
-            wrong.add("lost: " + missing.size() + " acknowledged messages were never delivered (" + unknownTakes
+            violations.add("lost: " + missing.size() + " acknowledged messages were never delivered (" + unknownTakes
                     + " takes have an unknown outcome), the first is " + missing.get(0));
         }
-        checkOrder(seen, takeOf, wrong);
-        checkEmpty(seen, missing.size() > unknownTakes ? missing : List.of(), takeOf, wrong);
-        return wrong;
+        checkOrder(seen, takeOf, violations);
+        checkEmpty(seen, missing.size() > unknownTakes ? missing : List.of(), takeOf, violations);
+        return violations;
     }
 
-    private Map<Long, Take> takesByValue(List<String> wrong) {
+    private Map<Long, Take> takesByValue(List<String> violations) {
         Map<Long, Send> sendOf = new HashMap<>();
         for (Send s : sends) {
             if (sendOf.put(s.value(), s) != null) {
@@ -92,11 +92,11 @@ public final class FifoChecker {
         for (Take t : takes) {
             Send s = sendOf.get(t.value());
             if (s == null || t.returned() < s.called()) {
-                wrong.add("fresh: " + t + " was delivered before it was sent: " + s);
+                violations.add("fresh: " + t + " was delivered before it was sent: " + s);
             }
             Take other = takeOf.putIfAbsent(t.value(), t);
             if (other != null && repeated.add(t.value())) {
-                wrong.add("doubled: " + t + " was already delivered by " + other);
+                violations.add("doubled: " + t + " was already delivered by " + other);
             }
         }
         return takeOf;
@@ -106,7 +106,7 @@ public final class FifoChecker {
      * A violation: the send of a returned before that of b started, and the take of b returned before that of a
      * started.
      */
-    private static void checkOrder(List<Send> seen, Map<Long, Take> takeOf, List<String> wrong) {
+    private static void checkOrder(List<Send> seen, Map<Long, Take> takeOf, List<String> violations) {
         List<Send> byReturn = new ArrayList<>(seen);
         byReturn.sort(Comparator.comparingLong(Send::returned));
         long[] returned = new long[byReturn.size()];
@@ -122,15 +122,15 @@ public final class FifoChecker {
             int before = lowerBound(returned, b.called()) - 1;
             if (before >= 0 && takeB != null && takeCall(latest[before], takeOf) > takeB.returned()) {
                 Send a = latest[before];
-                wrong.add("order: " + a + " was sent before " + b + ", but delivered after it: " + takeOf.get(a.value())
-                        + " after " + takeB);
+                violations.add("order: " + a + " was sent before " + b + ", but delivered after it: "
+                        + takeOf.get(a.value()) + " after " + takeB);
                 return;
             }
         }
     }
 
     /** A violation: the queue was found empty, although it certainly held a message throughout that call. */
-    private void checkEmpty(List<Send> seen, List<Send> missing, Map<Long, Take> takeOf, List<String> wrong) {
+    private void checkEmpty(List<Send> seen, List<Send> missing, Map<Long, Take> takeOf, List<String> violations) {
         List<Interval> full = new ArrayList<>();
         for (List<Send> list : List.of(seen, missing)) {
             for (Send s : list) {
@@ -154,7 +154,7 @@ public final class FifoChecker {
         for (Interval e : empties) {
             int at = lowerBound(starts, e.from()) - 1;
             if (at >= 0 && union.get(at).to() > e.to()) {
-                wrong.add("empty: found empty in " + e + ", though it was never empty in " + union.get(at));
+                violations.add("empty: found empty in " + e + ", though it was never empty in " + union.get(at));
                 return;
             }
         }

@@ -12,13 +12,13 @@ class FifoCheckerTest {
     private final FifoChecker checker = new FifoChecker();
 
     @Test
-    void acceptsWhatAQueueDoes() {
+    void acceptsFifoHistory() {
         checker.sent(1, 1, 2);
         checker.sent(2, 3, 4);
         checker.taken(1, 5, 6);
         checker.taken(2, 7, 8);
         checker.foundEmpty(9, 10);
-        assertThat(checker.verdicts()).isEmpty();
+        assertThat(checker.violations()).isEmpty();
     }
 
     @Test
@@ -27,85 +27,87 @@ class FifoCheckerTest {
         checker.sent(2, 2, 9);
         checker.taken(2, 11, 12);
         checker.taken(1, 13, 14);
-        assertThat(checker.verdicts()).isEmpty();
+        assertThat(checker.violations()).isEmpty();
     }
 
     @Test
-    void seesALostMessage() {
+    void detectsLostMessage() {
         checker.sent(1, 1, 2);
         checker.foundEmpty(3, 4);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("lost"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("lost"));
     }
 
     @Test
     void anUnknownTakeExplainsOneMissingMessageAndNoMore() {
         checker.sent(1, 1, 2);
         checker.maybeTaken();
-        assertThat(checker.verdicts()).isEmpty();
+        assertThat(checker.violations()).isEmpty();
         checker.sent(2, 3, 4);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("lost"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("lost"));
     }
 
     @Test
-    void anUnknownSendMayBeThereOrNot() {
+    void unknownSendMayOrMayNotBeDelivered() {
         checker.maybeSent(1, 1);
         checker.maybeSent(2, 2);
         checker.taken(2, 3, 4);
         checker.foundEmpty(5, 6);
-        assertThat(checker.verdicts()).isEmpty();
+        assertThat(checker.violations()).isEmpty();
     }
 
     @Test
-    void seesADoubledMessage() {
+    void detectsDuplicate() {
         checker.sent(1, 1, 2);
         checker.taken(1, 3, 4);
         checker.taken(1, 5, 6);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("doubled"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("doubled"));
     }
 
     @Test
-    void seesAMessageThatNobodySent() {
+    void detectsMessageThatWasNeverSent() {
         checker.taken(1, 3, 4);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("fresh"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("fresh"));
     }
 
     @Test
-    void seesSwappedMessages() {
+    void detectsReordering() {
         checker.sent(1, 1, 2);
         checker.sent(2, 3, 4);
         checker.taken(2, 5, 6);
         checker.taken(1, 7, 8);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("order"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("order"));
     }
 
     @Test
-    void seesAWrongEmptyThatOnlyTheUnionOfTwoMessagesShows() {
+    void detectsFalseEmptySpanningTwoMessages() {
         checker.sent(1, 1, 2);
         checker.sent(2, 3, 6);
         checker.foundEmpty(4, 20);
         checker.taken(1, 10, 11);
         checker.taken(2, 21, 22);
-        assertThat(checker.verdicts()).anyMatch(v -> v.startsWith("empty"));
+        assertThat(checker.violations()).anyMatch(v -> v.startsWith("empty"));
     }
 
     @Test
-    void anEmptyAnswerIsRightInTheGapBetweenTwoMessages() {
+    void acceptsEmptyBetweenTwoMessages() {
         checker.sent(1, 1, 2);
         checker.taken(1, 5, 6);
         checker.foundEmpty(3, 20);
         checker.sent(2, 8, 9);
         checker.taken(2, 21, 22);
-        assertThat(checker.verdicts()).isEmpty();
+        assertThat(checker.violations()).isEmpty();
     }
 
     @Test
     void randomHistoriesOfARealQueuePassAndPlantedFaultsDoNot() {
         for (int seed = 0; seed < 300; seed++) {
-            assertThat(history(seed, 0).verdicts()).as("seed %d", seed).isEmpty();
-            assertThat(history(seed, 1).verdicts()).as("loss, seed %d", seed).isNotEmpty();
-            assertThat(history(seed, 2).verdicts()).as("double, seed %d", seed).isNotEmpty();
-            assertThat(history(seed, 3).verdicts()).as("swap, seed %d", seed).isNotEmpty();
-            assertThat(history(seed, 4).verdicts())
+            assertThat(history(seed, 0).violations()).as("seed %d", seed).isEmpty();
+            assertThat(history(seed, 1).violations()).as("loss, seed %d", seed).isNotEmpty();
+            assertThat(history(seed, 2).violations())
+                    .as("double, seed %d", seed)
+                    .isNotEmpty();
+            assertThat(history(seed, 3).violations()).as("swap, seed %d", seed).isNotEmpty();
+            assertThat(history(seed, 4).violations())
                     .as("wrong empty, seed %d", seed)
                     .isNotEmpty();
         }

@@ -37,12 +37,12 @@ public final class TestAuthority {
     public final X509Certificate certificate;
 
     /** A certificate with its key, and the authority that signed it. */
-    public record Issued(PrivateKey key, X509Certificate certificate, TestAuthority by) {
+    public record Issued(PrivateKey key, X509Certificate certificate, TestAuthority issuer) {
         /** Key, certificate and authority in one file. */
         public String pem() {
             return TestAuthority.pem("PRIVATE KEY", key.getEncoded())
                     + TestAuthority.pem(certificate)
-                    + TestAuthority.pem(by.certificate);
+                    + TestAuthority.pem(issuer.certificate);
         }
 
         /** Writes {@link #pem} atomically. */
@@ -57,14 +57,14 @@ public final class TestAuthority {
         certificate = sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
     }
 
-    private TestAuthority(String name, TestAuthority above) {
+    private TestAuthority(String name, TestAuthority parent) {
         this.name = name;
         Instant now = Instant.now();
-        certificate = above.sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
+        certificate = parent.sign(name, pair, now.minus(Duration.ofDays(1)), now.plus(Duration.ofDays(3650)), true);
     }
 
     /** Creates an intermediate CA signed by this one. */
-    public TestAuthority below(String name) {
+    public TestAuthority intermediate(String name) {
         return new TestAuthority(name, this);
     }
 
@@ -74,8 +74,8 @@ public final class TestAuthority {
     }
 
     public Issued issue(Instant from, Instant until, String... names) {
-        KeyPair own = newPair();
-        return new Issued(own.getPrivate(), sign("node", own, from, until, false, names), this);
+        KeyPair keys = newPair();
+        return new Issued(keys.getPrivate(), sign("node", keys, from, until, false, names), this);
     }
 
     /** The certificate of a member of cluster "shop". */

@@ -19,19 +19,19 @@ public interface EngineCluster {
     void tick(int server);
 
     /** Delivers the next membership view, if the implementation uses views. Returns false if there is none. */
-    boolean notice(int server);
+    boolean deliverView(int server);
 
     /** Triggers an election on the server, as an operator would. */
-    void provokeElection(int server);
+    void triggerElection(int server);
 
     boolean up(int server);
 
     boolean leads(int server);
 
-    /** Submits a client write. The result is reported to the {@link Promises}. */
+    /** Submits a client write. The result is reported to the {@link RaftSafetyChecker}. */
     void write(int server, long value);
 
-    /** Submits a client read of the number of writes. The result is reported to the {@link Promises}. */
+    /** Submits a client read of the number of writes. The result is reported to the {@link RaftSafetyChecker}. */
     void read(int server);
 
     /** Partitions the network into two sides and drops the messages in flight between them. */
@@ -45,8 +45,8 @@ public interface EngineCluster {
     /** Returns the values that the server has applied. */
     List<Long> values(int server);
 
-    Promises promises();
+    RaftSafetyChecker checker();
 
     /** Sets the steps to run while a server blocks inside one of these calls. */
-    default void meanwhile(Runnable steps) {}
+    default void whileBlocked(Runnable steps) {}
 }

@@ -17,52 +17,52 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("stock")
 class EngineTableTest {
-    private final List<String> surprises = new ArrayList<>();
+    private final List<String> unexpected = new ArrayList<>();
 
     @Test
-    void theEngineFailsInEachRowAndOursInNone(@TempDir Path directory) throws Exception {
+    void jgroupsRaftHasEveryDefectAndRaftQueueHasNone(@TempDir Path directory) throws Exception {
         StringBuilder table =
                 new StringBuilder("\n| row | defect | jgroups-raft 1.1.4 | RaftQueue |\n|---|---|---|---|\n");
         for (EngineTable.Row row : EngineTable.rows()) {
-            table.append("| ").append(row.id()).append(" | ").append(row.what());
-            table.append(" | ").append(stock(row, directory.resolve(row.id())));
+            table.append("| ").append(row.id()).append(" | ").append(row.defect());
+            table.append(" | ").append(runOnStock(row, directory.resolve(row.id())));
             table.append(" | ")
-                    .append(here(row, directory.resolve(row.id() + "-here")))
+                    .append(runOnRaftQueue(row, directory.resolve(row.id() + "-here")))
                     .append(" |\n");
         }
         System.out.println(table);
-        assertThat(surprises).isEmpty();
+        assertThat(unexpected).isEmpty();
     }
 
-    private String stock(EngineTable.Row row, Path directory) throws Exception {
+    private String runOnStock(EngineTable.Row row, Path directory) throws Exception {
         Files.createDirectory(directory);
         String[] seen = new String[1];
         try {
-            Quiet.run(() -> seen[0] = row.stock().play(directory));
+            StderrCapture.run(() -> seen[0] = row.stock().run(directory));
             return "red: " + seen[0];
         } catch (Exception | AssertionError e) {
-            surprises.add(row.id() + " was not reproduced on jgroups-raft: " + e);
+            unexpected.add(row.id() + " was not reproduced on jgroups-raft: " + e);
             return "GREEN: " + brief(e);
         }
     }
 
-    private String here(EngineTable.Row row, Path directory) throws Exception {
-        if (row.here().isEmpty()) {
-            surprises.add(row.id() + " has no RaftQueue test");
+    private String runOnRaftQueue(EngineTable.Row row, Path directory) throws Exception {
+        if (row.raftQueue().isEmpty()) {
+            unexpected.add(row.id() + " has no RaftQueue test");
         }
         int n = 0;
-        List<String> shown = new ArrayList<>();
-        for (Proof proof : row.here()) {
-            Path own = directory.resolveSibling(directory.getFileName() + "-" + n++);
+        List<String> results = new ArrayList<>();
+        for (Proof proof : row.raftQueue()) {
+            Path proofDirectory = directory.resolveSibling(directory.getFileName() + "-" + n++);
             try {
-                proof.schedule().play(Files.createDirectory(own));
-                shown.add(proof.where());
+                proof.schedule().run(Files.createDirectory(proofDirectory));
+                results.add(proof.where());
             } catch (Exception | AssertionError e) {
-                surprises.add(row.id() + " fails on RaftQueue: " + proof.where() + ": " + e);
-                shown.add("RED: " + proof.where() + ": " + brief(e));
+                unexpected.add(row.id() + " fails on RaftQueue: " + proof.where() + ": " + e);
+                results.add("RED: " + proof.where() + ": " + brief(e));
             }
         }
-        return "green: " + shown.stream().collect(Collectors.joining("; "));
+        return "green: " + results.stream().collect(Collectors.joining("; "));
     }
 
     private static String brief(Throwable e) {

@@ -15,14 +15,14 @@ public final class FaultSchedule {
      * @param stuck whether safety held, but the cluster ended without a leader or did not converge
      */
     public record Outcome(
-            long seed, List<String> verdicts, boolean stuck, int acked, int answeredReads, int leaderChanges) {
+            long seed, List<String> violations, boolean stuck, int acked, int completedReads, int leaderChanges) {
         public boolean broken() {
-            return !verdicts.isEmpty();
+            return !violations.isEmpty();
         }
     }
 
     private static final int STEPS = 600;
-    private static final int PATIENCE = 300;
+    private static final int MAX_RECOVERY_ROUNDS = 300;
 
     private final long seed;
     private final EngineCluster cluster;
@@ -40,23 +40,23 @@ public final class FaultSchedule {
     }
 
     public Outcome run() {
-        cluster.meanwhile(() -> {
+        cluster.whileBlocked(() -> {
             for (int left = random.nextInt(16); left > 0; left--) {
                 step(random.nextInt(960));
             }
         });
         settle(60);
-        for (int i = 0; i < STEPS && cluster.promises().verdicts().isEmpty(); i++) {
+        for (int i = 0; i < STEPS && cluster.checker().violations().isEmpty(); i++) {
             step(random.nextInt(1000));
         }
-        boolean together = cluster.promises().verdicts().isEmpty() && recovers();
-        Promises promises = cluster.promises();
+        boolean converged = cluster.checker().violations().isEmpty() && recovers();
+        RaftSafetyChecker checker = cluster.checker();
         return new Outcome(
                 seed,
-                List.copyOf(promises.verdicts()),
-                !together && promises.verdicts().isEmpty(),
-                promises.acked(),
-                promises.answeredReads(),
+                List.copyOf(checker.violations()),
+                !converged && checker.violations().isEmpty(),
+                checker.acked(),
+                checker.completedReads(),
                 leaderChanges);
     }
 
@@ -64,37 +64,37 @@ public final class FaultSchedule {
         return random.nextInt(cluster.size());
     }
 
-    private void step(int dice) {
-        if (dice < 30) {
-            cluster.provokeElection(any());
-        } else if (dice < 430) {
+    private void step(int roll) {
+        if (roll < 30) {
+            cluster.triggerElection(any());
+        } else if (roll < 430) {
             deliverAny();
-        } else if (dice < 590) {
+        } else if (roll < 590) {
             cluster.work(any());
-        } else if (dice < 690) {
+        } else if (roll < 690) {
             cluster.tick(any());
-        } else if (dice < 800) {
-            noticeAny();
-        } else if (dice < 910) {
+        } else if (roll < 800) {
+            deliverAnyView();
+        } else if (roll < 910) {
             client();
-        } else if (dice < 935) {
+        } else if (roll < 935) {
             partition();
-        } else if (dice < 960) {
+        } else if (roll < 960) {
             cluster.partition(new boolean[cluster.size()]);
         } else {
             int server = any();
             if (!cluster.up(server)) {
                 cluster.start(server);
-            } else if (dice < 975) {
+            } else if (roll < 975) {
                 cluster.crash(server);
             }
         }
     }
 
-    private void noticeAny() {
+    private void deliverAnyView() {
         int start = any();
         for (int i = 0; i < cluster.size(); i++) {
-            if (cluster.notice((start + i) % cluster.size())) {
+            if (cluster.deliverView((start + i) % cluster.size())) {
                 return;
             }
         }
@@ -152,7 +152,7 @@ public final class FaultSchedule {
             if (!cluster.up(server)) {
                 continue;
             }
-            while (cluster.notice(server)) {
+            while (cluster.deliverView(server)) {
                 cluster.work(server);
             }
             for (int from = 0; from < n; from++) {
@@ -167,7 +167,7 @@ public final class FaultSchedule {
 
     /** Heals all faults, then writes until all servers have applied the same values, including new ones. */
     private boolean recovers() {
-        cluster.meanwhile(this::deliverAll);
+        cluster.whileBlocked(this::deliverAll);
         cluster.partition(new boolean[cluster.size()]);
         for (int server = 0; server < cluster.size(); server++) {
             if (!cluster.up(server)) {
@@ -175,11 +175,13 @@ public final class FaultSchedule {
             }
         }
         settle(20);
-        int before = cluster.promises().acked();
-        for (int round = 0; round < PATIENCE && cluster.promises().verdicts().isEmpty(); round++) {
+        int before = cluster.checker().acked();
+        for (int round = 0;
+                round < MAX_RECOVERY_ROUNDS && cluster.checker().violations().isEmpty();
+                round++) {
             client();
             settleOnce();
-            if (cluster.promises().acked() > before + 3) {
+            if (cluster.checker().acked() > before + 3) {
                 settle(10);
                 List<Long> values = cluster.values(0);
                 boolean equal = true;
@@ -187,7 +189,7 @@ public final class FaultSchedule {
                     equal &= cluster.values(server).equals(values);
                 }
                 if (equal) {
-                    cluster.promises().atTheEnd(values);
+                    cluster.checker().checkFinalState(values);
                     return true;
                 }
             }

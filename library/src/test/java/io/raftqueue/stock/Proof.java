@@ -12,31 +12,31 @@ public record Proof(String where, Schedule schedule) {
     /** A scenario that returns a short description of what it observed. */
     @FunctionalInterface
     public interface Schedule {
-        String play(Path directory) throws Exception;
+        String run(Path directory) throws Exception;
     }
 
     /** A scenario without a description. */
     @FunctionalInterface
     public interface Check {
-        void play() throws Exception;
+        void run() throws Exception;
     }
 
     /** Like {@link Check}, but with a directory. */
     @FunctionalInterface
     public interface DirectoryCheck {
-        void play(Path directory) throws Exception;
+        void run(Path directory) throws Exception;
     }
 
     public static Proof of(String where, Check check) {
         return new Proof(where, directory -> {
-            check.play();
+            check.run();
             return where;
         });
     }
 
     public static Proof on(String where, DirectoryCheck check) {
         return new Proof(where, directory -> {
-            check.play(directory);
+            check.run(directory);
             return where;
         });
     }

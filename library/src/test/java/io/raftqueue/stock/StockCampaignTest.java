@@ -33,17 +33,17 @@ class StockCampaignTest {
 
     private static Campaign run(String engine, boolean reads, LongFunction<EngineCluster> clusters) throws Exception {
         Campaign c = new Campaign();
-        long began = System.nanoTime();
-        Quiet.run(() -> {
+        long startNanos = System.nanoTime();
+        StderrCapture.run(() -> {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SCHEDULES; seed++) {
                 FaultSchedule.Outcome o = new FaultSchedule(seed, clusters.apply(seed), reads).run();
                 c.acked += o.acked();
-                c.reads += o.answeredReads();
+                c.reads += o.completedReads();
                 c.leaderChanges += o.leaderChanges();
                 c.stuck += o.stuck() ? 1 : 0;
                 if (o.broken()) {
                     c.broken++;
-                    c.kinds.merge(o.verdicts().get(0).replaceAll(":.*", ""), 1, Integer::sum);
+                    c.kinds.merge(o.violations().get(0).replaceAll(":.*", ""), 1, Integer::sum);
                     c.first = c.first == null ? o : c.first;
                 }
             }
@@ -56,7 +56,7 @@ class StockCampaignTest {
                 reads ? "with reads" : "writes only",
                 SCHEDULES,
                 FIRST_SEED,
-                SCHEDULES / ((System.nanoTime() - began) / 1e9),
+                SCHEDULES / ((System.nanoTime() - startNanos) / 1e9),
                 c.acked / SCHEDULES,
                 c.reads / SCHEDULES,
                 1.0 * c.leaderChanges / SCHEDULES,
@@ -66,25 +66,25 @@ class StockCampaignTest {
                 c.first == null
                         ? ""
                         : "; first: seed " + c.first.seed() + " "
-                                + c.first.verdicts().get(0));
+                                + c.first.violations().get(0));
         return c;
     }
 
     @Test
-    void theEngineBreaksItsPromisesWithReads() throws Exception {
+    void jgroupsRaftViolatesSafetyWithReads() throws Exception {
         assertThat(run("jgroups-raft 1.1.4", true, seed -> new StockCluster(3)).broken)
                 .isPositive();
     }
 
     @Test
-    void theEngineBreaksItsPromisesWithWritesAlone() throws Exception {
+    void jgroupsRaftViolatesSafetyWithWritesOnly() throws Exception {
         assertThat(run("jgroups-raft 1.1.4", false, seed -> new StockCluster(3)).broken)
                 .isPositive();
     }
 
     @Test
-    void theSameSeedIsTheSameHistory() throws Exception {
-        Quiet.run(() -> {
+    void schedulesAreDeterministic() throws Exception {
+        StderrCapture.run(() -> {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + 20; seed++) {
                 assertThat(new FaultSchedule(seed, new StockCluster(3), true).run())
                         .isEqualTo(new FaultSchedule(seed, new StockCluster(3), true).run());
@@ -93,7 +93,7 @@ class StockCampaignTest {
     }
 
     @Test
-    void oursKeepsThem() throws Exception {
+    void raftQueueIsSafe() throws Exception {
         for (boolean reads : new boolean[] {true, false}) {
             Campaign c = run("RaftQueue", reads, seed -> new ConsensusCluster(seed, 3));
             assertThat(c.first).isNull();

@@ -52,7 +52,7 @@ final class StockClients {
             return requests.size();
         }
 
-        void sees(View view) {
+        void installView(View view) {
             up(new Event(Event.VIEW_CHANGE, view));
         }
 
@@ -61,7 +61,7 @@ final class StockClients {
         }
     }
 
-    static String toldItFailedYetItWasCommitted(Path directory) throws Exception {
+    static String failedWriteIsCommitted(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         StockServer b = new StockServer("b", MEMBERS);
         CompletableFuture<byte[]> write = a.write(7);
@@ -79,16 +79,16 @@ final class StockClients {
         return "the call failed with \"I'm not the leader\", but its write was committed";
     }
 
-    static String aForwardedCallNeverEnds(Path directory) throws Exception {
+    static String forwardedCallNeverCompletes(Path directory) throws Exception {
         StockServer b = new StockServer("b", MEMBERS);
         b.setLeaderAndTerm(A, 1);
         Redirect redirect = new Redirect(b);
-        redirect.sees(View.create(A, 1, A, B, C));
-        CompletableFuture<byte[]> write = redirect.setAsync(Numbers.command(7), 0, Long.BYTES, null);
+        redirect.installView(View.create(A, 1, A, B, C));
+        CompletableFuture<byte[]> write = redirect.setAsync(NumberListStateMachine.command(7), 0, Long.BYTES, null);
 
         View without = View.create(B, 2, B, C);
-        b.sees(without);
-        redirect.sees(without);
+        b.installView(without);
+        redirect.installView(without);
         b.setLeaderAndTerm(C, 2);
 
         assertThat(redirect.sent).hasSize(1);
@@ -98,7 +98,7 @@ final class StockClients {
                 + "leaks";
     }
 
-    static String oneFailureThreeForms(Path directory) throws Exception {
+    static String failuresAreReportedInThreeWays(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS);
         assertThatThrownBy(() -> new Redirect(a).setAsync(new byte[8], 0, 8, null))
                 .isInstanceOf(RaftLeaderException.class);
@@ -121,16 +121,17 @@ final class StockClients {
             throw new IllegalArgumentException("apply failed");
         };
 
-        redirect.receive(new BytesMessage(A, Numbers.command(7)).setSrc(B), REDIRECT.RequestType.REQ, 1, false);
+        redirect.receive(
+                new BytesMessage(A, NumberListStateMachine.command(7)).setSrc(B), REDIRECT.RequestType.REQ, 1, false);
         a.pump();
 
         assertThat(a.commitIndex()).isEqualTo(1);
-        byte[] answer = redirect.sent.get(0).getArray();
-        assertThat(Util.byteArrayToHexString(answer)).contains("ACED0005");
+        byte[] response = redirect.sent.get(0).getArray();
+        assertThat(Util.byteArrayToHexString(response)).contains("ACED0005");
         return "apply threw: the entry is still committed, and the Throwable was sent with Java serialization";
     }
 
-    static String snapshotsCostWhatTheBacklogWeighs(Path directory) throws Exception {
+    static String snapshotCostGrowsWithTheBacklog(Path directory) throws Exception {
         assertThat(new RAFT().maxLogSize()).isEqualTo(1_000_000);
         StockServer a = new StockServer("a", "a").leads(1);
         a.maxLogSize(800); // the default and the writes are scaled down 1,250 times
@@ -145,7 +146,7 @@ final class StockClients {
                 a.state.snapshotBytes / (8.0 * 4000));
     }
 
-    static String aNewcomerKnowsOnlyItself(Path directory) throws Exception {
+    static String newMemberKnowsOnlyItself(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         CompletableFuture<byte[]> added = a.addServer("d");
         a.pump();
@@ -154,7 +155,7 @@ final class StockClients {
         assertThat(a.members()).hasSize(4);
 
         StockServer d = new StockServer("d"); // the new member receives the whole log
-        a.sees(View.create(A, 1, A, B, C, d.getAddress()));
+        a.installView(View.create(A, 1, A, B, C, d.getAddress()));
         a.commitTable().get(d.getAddress()).nextIndex(1);
         a.idle();
         a.deliverTo(d);
@@ -165,11 +166,11 @@ final class StockClients {
         return "the new member has the whole log but knows only itself: its majority is 1";
     }
 
-    static String anyClassIsDeserializedForAnybody(Path directory) throws Exception {
+    static String anyPeerCanTriggerDeserialization(Path directory) throws Exception {
         StockServer b = new StockServer("b", MEMBERS);
         b.setLeaderAndTerm(A, 1);
         Redirect redirect = new Redirect(b);
-        redirect.setAsync(Numbers.command(7), 0, Long.BYTES, null);
+        redirect.setAsync(NumberListStateMachine.command(7), 0, Long.BYTES, null);
         Planted.read = false;
 
         byte[] bytes = Util.objectToByteBuffer(new Planted());
@@ -192,8 +193,8 @@ final class StockClients {
         }
     }
 
-    static String aSecondStartAppliesAgain(Path directory) throws Exception {
-        StockServer a = new StockServer("a", 1, new FairLog(), MEMBERS).leads(1);
+    static String restartAppliesEntriesAgain(Path directory) throws Exception {
+        StockServer a = new StockServer("a", 1, new IdealLog(), MEMBERS).leads(1);
         for (int i = 1; i <= 3; i++) {
             a.write(i);
             a.pump();

@@ -16,10 +16,10 @@ import org.jgroups.View;
 final class StockCluster implements EngineCluster {
     private static final String[] NAMES = {"a", "b", "c", "d", "e"};
 
-    private final Promises promises = new Promises();
+    private final RaftSafetyChecker checker = new RaftSafetyChecker();
     private final String[] members;
     private final StockServer[] servers;
-    private final FairLog[] logs;
+    private final IdealLog[] logs;
     private final int[] starts;
     private final boolean[] votes;
     private boolean[] side;
@@ -28,19 +28,19 @@ final class StockCluster implements EngineCluster {
     private final List<ArrayDeque<View>> views = new ArrayList<>();
     private final List<ArrayDeque<Message>> ordered = new ArrayList<>();
     private final List<ArrayDeque<Message>> outOfBand = new ArrayList<>();
-    private Runnable meanwhile = () -> {};
+    private Runnable whileBlocked = () -> {};
     private long viewId;
 
     StockCluster(int size) {
         members = java.util.Arrays.copyOf(NAMES, size);
         servers = new StockServer[size];
-        logs = new FairLog[size];
+        logs = new IdealLog[size];
         starts = new int[size];
         votes = new boolean[size];
         side = new boolean[size];
         seen = new View[size];
         for (int i = 0; i < size; i++) {
-            logs[i] = new FairLog();
+            logs[i] = new IdealLog();
             views.add(new ArrayDeque<>());
         }
         for (int link = 0; link < size * size; link++) {
@@ -59,13 +59,13 @@ final class StockCluster implements EngineCluster {
     }
 
     @Override
-    public Promises promises() {
-        return promises;
+    public RaftSafetyChecker checker() {
+        return checker;
     }
 
     @Override
-    public void meanwhile(Runnable steps) {
-        meanwhile = steps;
+    public void whileBlocked(Runnable steps) {
+        whileBlocked = steps;
     }
 
     private void boot(int i) {
@@ -73,14 +73,14 @@ final class StockCluster implements EngineCluster {
         try {
             StockServer s = new StockServer(members[i], starts[i], logs[i], members);
             List<Long> replayed = s.state.values;
-            for (int place = 1; place <= replayed.size(); place++) {
-                promises.applied(name, place, replayed.get(place - 1));
+            for (int position = 1; position <= replayed.size(); position++) {
+                checker.applied(name, position, replayed.get(position - 1));
             }
-            s.state.listener = (place, value) -> promises.applied(name, place, value);
-            s.listener = term -> promises.leads(name, term);
+            s.state.listener = (position, value) -> checker.applied(name, position, value);
+            s.listener = term -> checker.leads(name, term);
             s.election.whileVoting = () -> {
                 send(i);
-                meanwhile.run();
+                whileBlocked.run();
             };
             servers[i] = s;
         } catch (Exception e) {
@@ -94,21 +94,21 @@ final class StockCluster implements EngineCluster {
         return servers[from] != null && servers[to] != null && side[from] == side[to];
     }
 
-    /** Queues a new view for each side of the partition, oldest member first. {@link #notice} installs it. */
+    /** Queues a new view for each side of the partition, oldest member first. {@link #deliverView} installs it. */
     private void viewsChange() {
         for (boolean which : new boolean[] {false, true}) {
-            List<Address> there = new ArrayList<>();
+            List<Address> reachable = new ArrayList<>();
             for (int i : seniority) {
                 if (servers[i] != null && side[i] == which) {
-                    there.add(servers[i].getAddress());
+                    reachable.add(servers[i].getAddress());
                 }
             }
-            if (!there.isEmpty()) {
-                View view = View.create(there.get(0), ++viewId, there);
+            if (!reachable.isEmpty()) {
+                View view = View.create(reachable.get(0), ++viewId, reachable);
                 for (int i = 0; i < servers.length; i++) {
                     boolean changes = servers[i] != null
                             && side[i] == which
-                            && (last(i) == null || !last(i).getMembers().equals(there));
+                            && (last(i) == null || !last(i).getMembers().equals(reachable));
                     if (changes) {
                         views.get(i).add(view);
                     }
@@ -122,13 +122,13 @@ final class StockCluster implements EngineCluster {
     }
 
     @Override
-    public boolean notice(int i) {
+    public boolean deliverView(int i) {
         View view = servers[i] == null ? null : views.get(i).poll();
         if (view == null) {
             return false;
         }
         seen[i] = view;
-        servers[i].sees(view);
+        servers[i].installView(view);
         send(i);
         return true;
     }
@@ -144,10 +144,10 @@ final class StockCluster implements EngineCluster {
                     continue;
                 }
                 Address address = servers[to].getAddress();
-                boolean meant = message.getDest() == null
+                boolean addressed = message.getDest() == null
                         ? seen[from] != null && seen[from].containsMember(address)
                         : message.getDest().equals(address);
-                if (meant) {
+                if (addressed) {
                     boolean overtakes = message.isFlagSet(Message.Flag.OOB);
                     (overtakes ? outOfBand : ordered)
                             .get(from * servers.length + to)
@@ -206,7 +206,7 @@ final class StockCluster implements EngineCluster {
     }
 
     @Override
-    public void provokeElection(int i) {
+    public void triggerElection(int i) {
         if (servers[i] != null && seen[i] != null) {
             servers[i].election.runVotingThread(); // a JMX operation that works only on the coordinator
         }
@@ -224,19 +224,19 @@ final class StockCluster implements EngineCluster {
 
     @Override
     public void write(int i, long value) {
-        answer(servers[i].write(value), place -> promises.acked(value, place));
+        onSuccess(servers[i].write(value), position -> checker.acked(value, position));
     }
 
     @Override
     public void read(int i) {
-        long called = promises.readCalled();
-        answer(servers[i].read(), count -> promises.readAnswered(called, count));
+        long called = checker.onReadStarted();
+        onSuccess(servers[i].read(), count -> checker.onReadCompleted(called, count));
     }
 
-    private static void answer(CompletableFuture<byte[]> call, java.util.function.LongConsumer told) {
+    private static void onSuccess(CompletableFuture<byte[]> call, java.util.function.LongConsumer callback) {
         call.whenComplete((bytes, error) -> {
             if (error == null) {
-                told.accept(ByteBuffer.wrap(bytes).getLong());
+                callback.accept(ByteBuffer.wrap(bytes).getLong());
             }
         });
     }

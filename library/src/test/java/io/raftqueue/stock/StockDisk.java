@@ -90,7 +90,7 @@ final class StockDisk {
     static String ioErrorsArePrinted(Path directory) throws Exception {
         FileBasedLog log = fullDisk(directory);
 
-        String printed = Quiet.run(() -> append(log, 1, 1, 8));
+        String printed = StderrCapture.run(() -> append(log, 1, 1, 8));
 
         assertThat(printed).contains("java.io.IOException");
         assertThat(log.lastAppended()).isZero();
@@ -170,7 +170,7 @@ final class StockDisk {
         return "to drop 9 entries of 100 it wrote the other 91 to a new file";
     }
 
-    static String twoOpenOneDirectory(Path directory) throws Exception {
+    static String twoLogsOpenOneDirectory(Path directory) throws Exception {
         FileBasedLog first = StockServer.fileLog(directory);
         FileBasedLog second = StockServer.fileLog(directory);
         append(first, 1, 3, 8);
@@ -185,7 +185,7 @@ final class StockDisk {
         return "two logs opened one directory, and the second overwrote the three entries of the first";
     }
 
-    static String aCacheBesideTheLog(Path directory) throws Exception {
+    static String cacheDivergesFromTheLog(Path directory) throws Exception {
         FileBasedLog log = StockServer.fileLog(directory);
         LogCache cache = new LogCache(log, 1024);
         append(cache, 1, 1024, 10_000);

@@ -21,7 +21,7 @@ final class StockElection extends ELECTION2 {
     Runnable whileVoting = () -> {};
     int voteRequests;
     private boolean voting;
-    private boolean answered;
+    private boolean responded;
 
     StockElection(StockServer server, Protocol bottom) {
         setId(ELECTION_ID);
@@ -68,8 +68,8 @@ final class StockElection extends ELECTION2 {
     void vote() {
         int before = voteRequests;
         runVotingProcess();
-        boolean asked = voteRequests > before;
-        boolean stopped = !asked || (answered && getVotes().size() == 0);
+        boolean requested = voteRequests > before;
+        boolean stopped = !requested || (responded && getVotes().size() == 0);
         voting &= !stopped;
     }
 
@@ -79,16 +79,16 @@ final class StockElection extends ELECTION2 {
         super.sendVoteRequest(term);
         whileVoting.run();
         List.copyOf(getVotes().getMissing()).forEach(getVotes()::remove);
-        answered = getVotes().size() > 0;
+        responded = getVotes().size() > 0;
     }
 
-    boolean majorityIsThere() {
+    boolean hasMajority() {
         return isMajorityAvailable();
     }
 
     /** Delivers a vote request. */
-    void ask(Address by, long term) {
-        up(new EmptyMessage(null).setSrc(by).putHeader(ELECTION_ID, new VoteRequest(term)));
+    void receiveVoteRequest(Address candidate, long term) {
+        up(new EmptyMessage(null).setSrc(candidate).putHeader(ELECTION_ID, new VoteRequest(term)));
     }
 
     /** Returns the vote responses among the messages, in order. */

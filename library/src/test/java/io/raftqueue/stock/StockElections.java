@@ -33,7 +33,7 @@ final class StockElections {
      * between the receiver's term check and its handling of the entry.
      */
     private static Message append(short raftId, Runnable meanwhile) {
-        LogEntries entries = new LogEntries().add(new LogEntry(1, Numbers.command(7)));
+        LogEntries entries = new LogEntries().add(new LogEntry(1, NumberListStateMachine.command(7)));
         return new ObjectMessage(null, entries) {
             @Override
             @SuppressWarnings("unchecked")
@@ -44,14 +44,14 @@ final class StockElections {
         }.setSrc(A).putHeader(raftId, new AppendEntriesRequest(A, 1, 0, 0, 1, 0));
     }
 
-    static String voteAndAckAtTheSameTime(Path directory) throws Exception {
+    static String voteRacesWithAck(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         StockServer b = new StockServer("b", MEMBERS);
         StockServer c = new StockServer("c", MEMBERS);
         CompletableFuture<byte[]> write = a.write(7);
         a.pump();
         a.sent.clear();
-        c.sees(View.create(C, 2, C, B));
+        c.installView(View.create(C, 2, C, B));
         c.election.startVotingThread();
         c.createNewTerm(); // the term that a led
 
@@ -76,7 +76,7 @@ final class StockElections {
     static String anOldLeaderInstalledInANewTerm(Path directory) throws Exception {
         StockServer b = new StockServer("b", MEMBERS);
 
-        b.receive(append(b.getId(), () -> b.election.ask(C, 2)));
+        b.receive(append(b.getId(), () -> b.election.receiveVoteRequest(C, 2)));
         b.pump();
 
         assertThat(b.currentTerm()).isEqualTo(2);
@@ -90,8 +90,8 @@ final class StockElections {
         StockServer a = new StockServer("a", MEMBERS);
         StockServer b = new StockServer("b", MEMBERS);
         StockServer c = new StockServer("c", MEMBERS);
-        a.sees(View.create(A, 1, A, B));
-        c.sees(View.create(C, 1, C, B));
+        a.installView(View.create(A, 1, A, B));
+        c.installView(View.create(C, 1, C, B));
         a.election.startVotingThread();
         c.election.startVotingThread();
 
@@ -119,10 +119,10 @@ final class StockElections {
         return "a vote of term 1 was counted in term 2: a and c both lead term 2";
     }
 
-    static String theTermGoesBackVotesAreForgotten(Path directory) throws Exception {
+    static String termDecreasesAndVotesAreForgotten(Path directory) throws Exception {
         FileBasedLog log = StockServer.fileLog(directory);
         StockServer a = new StockServer("a", 1, log, MEMBERS);
-        a.askedForVote(B, 7);
+        a.receiveVoteRequest(B, 7);
         assertThat(StockElection.votesIn(a.sent)).extracting(v -> v.currTerm()).containsExactly(7L);
         a.append(B, 7, 0, 0, 0, 1); // an entry of term 1, by the leader of term 7
         a.log().close();
@@ -130,7 +130,7 @@ final class StockElections {
         FileBasedLog again = StockServer.fileLog(directory);
         assertThat(again.currentTerm()).isEqualTo(1);
         StockServer restarted = new StockServer("a", 2, again, MEMBERS);
-        restarted.askedForVote(C, 7);
+        restarted.receiveVoteRequest(C, 7);
 
         assertThat(StockElection.votesIn(restarted.sent))
                 .extracting(v -> v.currTerm())
@@ -142,8 +142,8 @@ final class StockElections {
     static String electedByAnOldMembership(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS); // does not know that d and e joined
         StockServer b = new StockServer("b", MEMBERS);
-        StockServer d = new StockServer("d", "a", "b", "c", "d", "e").holds(1); // acked by c, d and e
-        a.sees(View.create(A, 1, A, B, d.getAddress()));
+        StockServer d = new StockServer("d", "a", "b", "c", "d", "e").withEntries(1); // acked by c, d and e
+        a.installView(View.create(A, 1, A, B, d.getAddress()));
         a.election.startVotingThread();
 
         a.election.whileVoting = () -> {
@@ -160,17 +160,17 @@ final class StockElections {
                 + "counted";
     }
 
-    static String thePreVoteWaitsForAllForEver(Path directory) throws Exception {
+    static String preVoteWaitsForeverForAllMembers(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS);
         StockServer b = new StockServer("b", MEMBERS);
-        a.sees(View.create(A, 1, A, B, C));
+        a.installView(View.create(A, 1, A, B, C));
         assertThat(a.election.isPreVoteThreadRunning()).isTrue();
 
         a.deliverTo(a, b); // the request to c is lost
         a.deliverTo(a);
         b.deliverTo(a);
         StockServer d = new StockServer("d");
-        a.sees(View.create(A, 2, A, B, C, d.getAddress()));
+        a.installView(View.create(A, 2, A, B, C, d.getAddress()));
 
         assertThat(a.election.isPreVoteThreadRunning())
                 .as("still waiting for c")
@@ -180,7 +180,7 @@ final class StockElections {
         return "one of three pre-vote responses was lost: it waits without a retry or a timeout";
     }
 
-    static String whoHasAHigherTermIsLeftBehind(Path directory) throws Exception {
+    static String memberWithHigherTermIsLeftBehind(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS);
         a.setLeaderAndTerm(null, 5);
 
@@ -191,13 +191,13 @@ final class StockElections {
         return "a message from an old term is silently dropped: that member never receives entries again";
     }
 
-    static String learnersAndStrangersAreAMajority(Path directory) throws Exception {
+    static String nonVotersCountTowardAMajority(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS);
         Address learner = StockServer.address("learner");
-        Address stranger = StockServer.address("stranger");
-        a.sees(View.create(learner, 1, A, learner, stranger));
+        Address nonMember = StockServer.address("stranger");
+        a.installView(View.create(learner, 1, A, learner, nonMember));
 
-        assertThat(a.election.majorityIsThere()).isTrue();
+        assertThat(a.election.hasMajority()).isTrue();
         return "a view with one of three members, a learner and a non-member counts as a majority";
     }
 
@@ -211,7 +211,7 @@ final class StockElections {
                 + " ms";
     }
 
-    static String theMajorityOfBeforeTheSnapshot(Path directory) throws Exception {
+    static String majorityIsStaleAfterASnapshot(Path directory) throws Exception {
         StockServer a = new StockServer("a", "a");
         a.startsFromSnapshotOf(List.of(MEMBERS));
 
@@ -224,9 +224,9 @@ final class StockElections {
                 + a.majority();
     }
 
-    static String aLearnerRaisesTheTermForEver(Path directory) throws Exception {
+    static String learnerRaisesTheTermWithoutBound(Path directory) throws Exception {
         StockServer learner = new StockServer("learner");
-        learner.sees(View.create(learner.getAddress(), 1, learner.getAddress()));
+        learner.installView(View.create(learner.getAddress(), 1, learner.getAddress()));
         learner.deliverTo(learner);
         learner.deliverTo(learner); // it responds to its own pre-vote
         assertThat(learner.election.isVotingThreadRunning()).isTrue();
@@ -239,7 +239,7 @@ final class StockElections {
         assertThat(learner.election.isVotingThreadRunning()).isTrue();
         assertThat(learner.currentTerm()).isEqualTo(1000);
         StockServer a = new StockServer("a", MEMBERS).leads(1);
-        a.askedForVote(learner.getAddress(), learner.currentTerm());
+        a.receiveVoteRequest(learner.getAddress(), learner.currentTerm());
         assertThat(a.isLeader()).isFalse();
         return "a learner without members raised its term to 1,000 in 1,000 rounds without backoff, and deposed "
                 + "a leader";
@@ -248,14 +248,14 @@ final class StockElections {
     static String twoClustersMergeTwoLeaders(Path directory) throws Exception {
         StockServer a = new StockServer("a", "a").leads(1);
         StockServer x = new StockServer("x", "x").leads(1);
-        a.sees(View.create(A, 1, A));
-        x.sees(View.create(x.getAddress(), 1, x.getAddress()));
+        a.installView(View.create(A, 1, A));
+        x.installView(View.create(x.getAddress(), 1, x.getAddress()));
         a.sent.clear();
         x.sent.clear();
 
         View merged = View.create(A, 2, A, x.getAddress());
-        a.sees(merged);
-        x.sees(merged);
+        a.installView(merged);
+        x.installView(merged);
         assertThatThrownBy(() -> a.deliverTo(x)).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> x.deliverTo(a)).isInstanceOf(IllegalStateException.class);
         CompletableFuture<byte[]> ofA = a.write(1);
@@ -268,7 +268,7 @@ final class StockElections {
         return "two clusters in one merged view: two leaders of term 1, and each acks writes";
     }
 
-    static String anEmptyDiskVotesByItsOldName(Path directory) throws Exception {
+    static String emptyNodeVotesUnderItsOldId(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         StockServer b = new StockServer("b", MEMBERS);
         CompletableFuture<byte[]> write = a.write(7);
@@ -277,9 +277,9 @@ final class StockElections {
         b.deliverTo(a);
         assertThat(write).isCompleted();
 
-        StockServer empty = new StockServer("b", 2, new FairLog(), MEMBERS); // b's disk was replaced; a is gone
+        StockServer empty = new StockServer("b", 2, new IdealLog(), MEMBERS); // b's disk was replaced; a is gone
         StockServer c = new StockServer("c", MEMBERS);
-        c.sees(View.create(C, 2, C, empty.getAddress()));
+        c.installView(View.create(C, 2, C, empty.getAddress()));
         c.election.startVotingThread();
         c.election.whileVoting = () -> {
             c.deliverTo(c, empty);

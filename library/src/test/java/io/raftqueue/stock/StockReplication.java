@@ -23,7 +23,7 @@ final class StockReplication {
 
     private StockReplication() {}
 
-    static String aReadCommitsWhatNoMajorityHas(Path directory) throws Exception {
+    static String readCommitsWithoutAMajority(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         CompletableFuture<byte[]> write = a.write(7);
         a.pump();
@@ -38,7 +38,7 @@ final class StockReplication {
     }
 
     static String aDeposedLeaderAppliesItsOwnTail(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS).holds(1, 1);
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1, 1);
 
         a.append(B, 2, 0, 0, 2); // a heartbeat with the new leader's commit index, which refers to different entries
 
@@ -48,18 +48,18 @@ final class StockReplication {
         return "an empty message of the leader of term 2 made it apply its own tail of term 1";
     }
 
-    static String anOverlappingBatchIsAckedNotTaken(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS).holds(1, 1);
+    static String overlappingBatchIsAckedButNotStored(Path directory) throws Exception {
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1, 1);
 
         a.append(B, 2, 0, 0, 0, 1, 2);
 
         assertThat(a.termAt(2)).isEqualTo(1);
-        assertThat(a.answers()).isEqualTo(1);
+        assertThat(a.appendResponses()).isEqualTo(1);
         return "a batch from index 1 with entry 2 of term 2 was acked, but entry 2 of term 1 was kept";
     }
 
     static String oldTermsEntriesCommittedByCounting(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS).holds(1).leads(2);
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1).leads(2);
         assertThat(a.lastAppended()).as("a no-op at the beginning of the term").isEqualTo(1);
 
         a.acknowledged(B, 1);
@@ -86,7 +86,7 @@ final class StockReplication {
         StockServer a = new StockServer("a", 1, StockDisk.fullDisk(directory), MEMBERS).leads(1);
         StockServer b = new StockServer("b", MEMBERS);
 
-        Quiet.run(() -> {
+        StderrCapture.run(() -> {
             a.write(7);
             a.pump();
             a.write(8);
@@ -99,16 +99,16 @@ final class StockReplication {
         a.deliverTo(b);
         assertThat(b.lastAppended()).isEqualTo(1);
         assertThat(b.valueAt(1)).isEqualTo(7);
-        assertThat(b.answers()).isEqualTo(2);
+        assertThat(b.appendResponses()).isEqualTo(2);
         a.log().close();
         return "with a full disk it sent both 7 and 8 as entry 1 and stayed leader; a follower keeps 7 and acks "
                 + "both";
     }
 
     static String neverCatchesUpUnderLoad(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS).holds(1, 1, 1, 1, 1).leads(1);
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1, 1, 1, 1, 1).leads(1);
         StockServer restarted = new StockServer("c", MEMBERS);
-        a.sees(View.create(a.getAddress(), 1, a.getAddress(), B, C));
+        a.installView(View.create(a.getAddress(), 1, a.getAddress(), B, C));
 
         for (int i = 0; i < 1000; i++) {
             a.write(i);
@@ -124,9 +124,9 @@ final class StockReplication {
     }
 
     static String ackedByAllNotCommitted(Path directory) throws Exception {
-        StockServer a = new StockServer("a", MEMBERS).holds(1).leads(2);
-        StockServer b = new StockServer("b", MEMBERS).holds(1, 1, 1, 1, 1);
-        StockServer c = new StockServer("c", MEMBERS).holds(1);
+        StockServer a = new StockServer("a", MEMBERS).withEntries(1).leads(2);
+        StockServer b = new StockServer("b", MEMBERS).withEntries(1, 1, 1, 1, 1);
+        StockServer c = new StockServer("c", MEMBERS).withEntries(1);
         CompletableFuture<byte[]> write = a.write(7);
         a.pump();
         Message entry = a.appends().get(0);
@@ -149,7 +149,7 @@ final class StockReplication {
                 + "committed";
     }
 
-    static String oneFrozenFollowerStopsEverybody(Path directory) throws Exception {
+    static String frozenFollowerBlocksTheCluster(Path directory) throws Exception {
         StockServer a = new StockServer("a", MEMBERS).leads(1);
         Protocol network = a.getDownProtocol();
         MFC flowControl = new MFC();

@@ -46,12 +46,12 @@ final class StockServer extends RAFT {
 
     final String name;
     final List<Message> sent = new ArrayList<>();
-    final Numbers state = new Numbers();
+    final NumberListStateMachine state = new NumberListStateMachine();
     final StockElection election;
     Listener listener = term -> {};
 
     StockServer(String name, String... members) throws Exception {
-        this(name, 1, new FairLog(), members);
+        this(name, 1, new IdealLog(), members);
     }
 
     /** Starts from the given log. Each start gets a new address, as in JGroups. */
@@ -121,10 +121,11 @@ final class StockServer extends RAFT {
     }
 
     /** Appends uncommitted entries with these terms. Each value encodes its index and term. */
-    StockServer holds(long... terms) {
+    StockServer withEntries(long... terms) {
         LogEntries entries = new LogEntries();
         for (long term : terms) {
-            entries.add(new LogEntry(term, Numbers.command(lastAppended() + entries.size() + 1 + 1000 * term)));
+            entries.add(new LogEntry(
+                    term, NumberListStateMachine.command(lastAppended() + entries.size() + 1 + 1000 * term)));
         }
         last_appended = log_impl.append(last_appended + 1, entries);
         return this;
@@ -148,12 +149,12 @@ final class StockServer extends RAFT {
     }
 
     CompletableFuture<byte[]> write(long value) {
-        return setAsync(Numbers.command(value), 0, Long.BYTES, null);
+        return setAsync(NumberListStateMachine.command(value), 0, Long.BYTES, null);
     }
 
     CompletableFuture<byte[]> read() {
         try {
-            return getAsync(Numbers.command(Numbers.READ), 0, Long.BYTES, null);
+            return getAsync(NumberListStateMachine.command(NumberListStateMachine.READ), 0, Long.BYTES, null);
         } catch (IllegalStateException e) {
             throw e;
         } catch (Exception e) {
@@ -181,7 +182,7 @@ final class StockServer extends RAFT {
         flushCommitTable();
     }
 
-    void sees(View view) {
+    void installView(View view) {
         election.up(new Event(Event.VIEW_CHANGE, view));
     }
 
@@ -220,7 +221,7 @@ final class StockServer extends RAFT {
             Address leader, long leaderTerm, long prev, long prevTerm, long commit, long... terms) {
         LogEntries entries = new LogEntries();
         for (long term : terms) {
-            entries.add(new LogEntry(term, Numbers.command(prev + entries.size() + 1 + 1000 * term)));
+            entries.add(new LogEntry(term, NumberListStateMachine.command(prev + entries.size() + 1 + 1000 * term)));
         }
         long entryTerm = terms.length == 0 ? leaderTerm : terms[0];
         return new ObjectMessage(null, terms.length == 0 ? null : entries)
@@ -228,16 +229,16 @@ final class StockServer extends RAFT {
                 .putHeader(RAFT_ID, new AppendEntriesRequest(leader, leaderTerm, prev, prevTerm, entryTerm, commit));
     }
 
-    void acknowledged(Address by, long index) {
+    void acknowledged(Address sender, long index) {
         AppendResult ok = new AppendResult(AppendResult.Result.OK, index);
         receive(new ObjectMessage(local_addr)
-                .setSrc(by)
+                .setSrc(sender)
                 .putHeader(RAFT_ID, new AppendEntriesResponse(currentTerm(), ok)));
         pump();
     }
 
     /** Returns the number of append responses sent. */
-    long answers() {
+    long appendResponses() {
         return sent.stream()
                 .filter(m -> m.getHeader(RAFT_ID) instanceof AppendEntriesResponse)
                 .count();
@@ -255,8 +256,8 @@ final class StockServer extends RAFT {
         return header.currTerm();
     }
 
-    void askedForVote(Address by, long term) {
-        election.ask(by, term);
+    void receiveVoteRequest(Address sender, long term) {
+        election.receiveVoteRequest(sender, term);
     }
 
     long termAt(long index) {

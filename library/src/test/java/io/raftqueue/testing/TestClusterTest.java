@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the test kit, and behaviour that needs a whole cluster. */
 @Timeout(120)
 class TestClusterTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private static RaftQueue<String> orders(RaftNode node) {
         return node.queue("orders", PayloadCodec.string());
     }
 
     @Test
-    void whatWasSentIsHandledThoughItsLeaderIsKilled() throws Exception {
+    void messagesAreHandledAfterTheLeaderIsKilled() throws Exception {
         try (TestCluster cluster = TestCluster.start(3)) {
             int leader = cluster.leader();
             int other = leader % 3 + 1;
@@ -39,14 +39,14 @@ class TestClusterTest {
             assertThatThrownBy(() -> cluster.node(leader))
                     .hasMessage("node " + leader + " of 3 is not running: restart(" + leader + ") starts it");
             orders.sendAll(List.of("b", "c"));
-            RaftNode back = cluster.restart(leader);
-            orders(back).send("d");
-            cluster.awaitHandled(PATIENCE);
+            RaftNode restarted = cluster.restart(leader);
+            orders(restarted).send("d");
+            cluster.awaitHandled(TIMEOUT);
             assertThat(handled).containsExactlyInAnyOrder("a", "b", "c", "d");
 
-            RaftHandle handle = back.unwrap(RaftHandle.class);
-            assertThat(handle.currentTerm()).isEqualTo(back.status().term());
-            assertThatThrownBy(() -> back.unwrap(String.class))
+            RaftHandle handle = restarted.unwrap(RaftHandle.class);
+            assertThat(handle.currentTerm()).isEqualTo(restarted.status().term());
+            assertThatThrownBy(() -> restarted.unwrap(String.class))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("org.jgroups.raft.RaftHandle");
         }

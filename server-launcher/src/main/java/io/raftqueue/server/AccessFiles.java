@@ -22,13 +22,13 @@ final class AccessFiles {
             return null; // the node does not require tokens
         }
         var digests = new TreeMap<String, String>();
-        String own = seenBy.path("id").asText();
-        digests.put(own, digest);
+        String localId = seenBy.path("id").asText();
+        digests.put(localId, digest);
         for (JsonNode member : members) {
             String http = member.path("httpAddress").asText("");
             if (member.path("reachable").asBoolean() && !member.path("self").asBoolean() && !http.isEmpty()) {
                 try {
-                    NodeClient.Answer answer = client.get(HostPort.parse(http, HostPort.Use.TO_REACH), "/stats");
+                    NodeClient.Response answer = client.get(HostPort.parse(http, HostPort.Use.CONNECT), "/stats");
                     if (answer.status() == 200) {
                         digests.put(
                                 member.path("id").asText(),
@@ -42,14 +42,14 @@ final class AccessFiles {
                 }
             }
         }
-        return difference(own, digests);
+        return difference(localId, digests);
     }
 
     /**
      * @param digests the digest of each member's file, by member id; empty for a member without a file
      */
-    static @Nullable String difference(String own, Map<String, String> digests) {
-        String digest = digests.getOrDefault(own, "");
+    static @Nullable String difference(String localId, Map<String, String> digests) {
+        String digest = digests.getOrDefault(localId, "");
         String others = digests.entrySet().stream()
                 .filter(member -> !member.getValue().equals(digest))
                 .map(Map.Entry::getKey)
@@ -57,6 +57,6 @@ final class AccessFiles {
                 .orElse("");
         return others.isEmpty()
                 ? null
-                : "the access file of " + others + " differs from that of " + own + ": give all nodes the same one";
+                : "the access file of " + others + " differs from that of " + localId + ": give all nodes the same one";
     }
 }

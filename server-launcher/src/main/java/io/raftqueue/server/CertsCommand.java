@@ -2,7 +2,7 @@ package io.raftqueue.server;
 
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.secrets.CertificateFolder;
+import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -40,9 +40,9 @@ import picocli.CommandLine.Spec;
             "Exit codes: 0 on success; 1 if a file cannot be used; 2 on a usage error."
         })
 final class CertsCommand implements Callable<Integer> {
-    private static final List<Host> OWN_MACHINE =
+    private static final List<Host> LOOPBACK_HOSTS =
             Stream.of("localhost", "127.0.0.1", "::1").map(Host::new).toList();
-    private static final Duration CA_ENDS_SOON = Duration.ofDays(730);
+    private static final Duration CA_EXPIRY_WARNING = Duration.ofDays(730);
 
     @Option(
             names = {"-cluster", "--cluster"},
@@ -57,15 +57,15 @@ final class CertsCommand implements Callable<Integer> {
     private String directory = "certs";
 
     @Parameters(arity = "0..*", paramLabel = "ID=HOST", description = "A node id and its host names or IP addresses.")
-    private List<String> given = List.of();
+    private List<String> nodeArguments = List.of();
 
     @Spec
     private @Nullable CommandSpec spec;
 
     @Override
     public @Nullable Integer call() throws GeneralSecurityException {
-        Map<String, List<Host>> nodes = nodes(given);
-        String example = String.join(" ", given.isEmpty() ? List.of("node01=queue1.internal") : given);
+        Map<String, List<Host>> nodes = nodes(nodeArguments);
+        String example = String.join(" ", nodeArguments.isEmpty() ? List.of("node01=queue1.internal") : nodeArguments);
         if (cluster.isBlank()) {
             throw CommandFailure.usage(
                     "-cluster is missing: choose a name for the cluster, as in queue certs -cluster=shop " + example);
@@ -82,20 +82,20 @@ final class CertsCommand implements Callable<Integer> {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
         Instant now = Instant.now();
         try {
-            CertificateFolder folder = CertificateFolder.open(Path.of(directory), cluster, now);
-            tellAuthority(folder, now, out);
+            CertificateDirectory folder = CertificateDirectory.open(Path.of(directory), cluster, now);
+            printAuthority(folder, now, out);
             var renewed = new ArrayList<String>();
             for (Map.Entry<String, List<Host>> node : nodes.entrySet()) {
-                Optional<X509Certificate> before = folder.certificate(node.getKey());
+                Optional<X509Certificate> previous = folder.certificate(node.getKey());
                 X509Certificate issued = folder.issue(node.getKey(), node.getValue(), now);
                 out.println("%s  %s, until %s%s"
                         .formatted(
                                 folder.file(node.getKey()),
-                                before.isPresent() ? "renewed" : "new",
-                                CertificateFolder.day(issued),
-                                before.map(old -> "; the old one holds until " + CertificateFolder.day(old))
+                                previous.isPresent() ? "renewed" : "new",
+                                CertificateDirectory.expiryDate(issued),
+                                previous.map(old -> "; the old one holds until " + CertificateDirectory.expiryDate(old))
                                         .orElse("")));
-                if (before.isPresent()) {
+                if (previous.isPresent()) {
                     renewed.add(node.getKey());
                 }
             }
@@ -107,15 +107,15 @@ final class CertsCommand implements Callable<Integer> {
         }
     }
 
-    private static void tellAuthority(CertificateFolder folder, Instant now, PrintWriter out) {
+    private static void printAuthority(CertificateDirectory folder, Instant now, PrintWriter out) {
         X509Certificate ca = folder.caCertificate();
         if (folder.isNew()) {
-            out.println(folder.ca() + "  the new CA, until " + CertificateFolder.day(ca)
+            out.println(folder.ca() + "  the new CA, until " + CertificateDirectory.expiryDate(ca)
                     + ": clients need this file, and everybody may read it");
             out.println(
                     folder.caKey() + "  its key, which makes members: keep a copy, and keep it away from the nodes");
-        } else if (ca.getNotAfter().toInstant().isBefore(now.plus(CA_ENDS_SOON))) {
-            out.println(folder.ca() + "  the CA ends on " + CertificateFolder.day(ca)
+        } else if (ca.getNotAfter().toInstant().isBefore(now.plus(CA_EXPIRY_WARNING))) {
+            out.println(folder.ca() + "  the CA ends on " + CertificateDirectory.expiryDate(ca)
                     + ", and all certificates with it: make a new one in another -dir before");
         }
     }
@@ -147,8 +147,10 @@ final class CertsCommand implements Callable<Integer> {
                 hosts.add(host(part.substring(equals + 1)));
             }
         }
-        for (List<Host> each : nodes.values()) {
-            OWN_MACHINE.stream().filter(own -> !each.contains(own)).forEach(each::add);
+        for (List<Host> nodeHosts : nodes.values()) {
+            LOOPBACK_HOSTS.stream()
+                    .filter(loopback -> !nodeHosts.contains(loopback))
+                    .forEach(nodeHosts::add);
         }
         return nodes;
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the state that each member reports, by id; members that did not respond are absent
  */
 record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String, Node> nodes) {
-    private static final long PATIENCE_MILLIS = 2_000;
+    private static final long TIMEOUT_MILLIS = 2_000;
     private static final String PREFIX = "raftqueue_";
     private static final String BUILD = PREFIX + "build_info{version=\"";
 
@@ -35,39 +35,40 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
      * @param metrics values by their names in {@code /metrics}, without the prefix
      * @param problems the problems listed in {@code /overview}; a missing node if the release does not report them
      */
-    record Node(String release, @Nullable String notReady, Map<String, Double> figures, JsonNode troubles) {
-        double figure(String name) {
-            return figures.getOrDefault(name, -1.0);
+    record Node(String release, @Nullable String notReady, Map<String, Double> metrics, JsonNode problems) {
+        double metric(String name) {
+            return metrics.getOrDefault(name, -1.0);
         }
     }
 
     /**
      * @throws io.raftqueue.server.client.terminal.CommandFailure if no node responds
      */
-    static ClusterView look(ClusterClient client, ExecutorService threads) throws InterruptedException {
+    static ClusterView fetch(ClusterClient client, ExecutorService threads) throws InterruptedException {
         JsonNode members = client.get("/members").json().path("members");
         JsonNode stats = client.get("/stats").json();
         JsonNode queues = client.get("/queues").json().path("queues");
-        var asked = new TreeMap<String, CompletableFuture<Node>>();
+        var pending = new TreeMap<String, CompletableFuture<Node>>();
         // This node responded, though perhaps not at its advertised address. Only it is asked about the queues.
         HostPort server = client.server();
-        asked.put(stats.path("id").asText(), async(threads, client.node(), server, "/overview"));
+        pending.put(stats.path("id").asText(), fetchAsync(threads, client.node(), server, "/overview"));
         for (JsonNode member : members) {
             HostPort address = address(member.path("httpAddress").asText(""));
             if (address != null
                     && member.path("reachable").asBoolean()
                     && !member.path("self").asBoolean()) {
-                asked.put(member.path("id").asText(), async(threads, client.node(), address, "/overview?queue="));
+                pending.put(
+                        member.path("id").asText(), fetchAsync(threads, client.node(), address, "/overview?queue="));
             }
         }
         var nodes = new TreeMap<String, Node>();
-        long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
-        for (Map.Entry<String, CompletableFuture<Node>> each : asked.entrySet()) {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+        for (Map.Entry<String, CompletableFuture<Node>> entry : pending.entrySet()) {
             try {
                 nodes.put(
-                        each.getKey(),
-                        each.getValue().get(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS));
-            } catch (ExecutionException | TimeoutException silent) {
+                        entry.getKey(),
+                        entry.getValue().get(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS));
+            } catch (ExecutionException | TimeoutException unreachable) {
                 // Unreachable from this machine, or hung. The member list still shows how the other nodes see it.
             }
         }
@@ -76,22 +77,22 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
 
     private static @Nullable HostPort address(String http) {
         try {
-            return HostPort.parse(http, HostPort.Use.TO_REACH);
+            return HostPort.parse(http, HostPort.Use.CONNECT);
         } catch (IllegalArgumentException e) {
             return null;
         }
     }
 
-    private static CompletableFuture<Node> async(
+    private static CompletableFuture<Node> fetchAsync(
             ExecutorService threads, NodeClient client, HostPort node, String overview) {
-        return CompletableFuture.supplyAsync(() -> ask(client, node, overview), threads);
+        return CompletableFuture.supplyAsync(() -> fetchNode(client, node, overview), threads);
     }
 
-    private static Node ask(NodeClient client, HostPort node, String overview) {
+    private static Node fetchNode(NodeClient client, HostPort node, String overview) {
         try {
             String notReady = StatusCommand.notReady(client.get(node, "/readyz"));
-            JsonNode troubles = client.get(node, overview).json().path("troubles");
-            return node(notReady, client.get(node, "/metrics").body(), troubles);
+            JsonNode problems = client.get(node, overview).json().path("troubles");
+            return node(notReady, client.get(node, "/metrics").body(), problems);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
@@ -102,17 +103,17 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
     /**
      * @param metrics in the Prometheus text format
      */
-    static Node node(@Nullable String notReady, String metrics, JsonNode troubles) {
+    static Node node(@Nullable String notReady, String metrics, JsonNode problems) {
         String release = "";
-        var figures = new HashMap<String, Double>();
+        var values = new HashMap<String, Double>();
         for (String line : metrics.lines().toList()) {
             if (line.startsWith(BUILD)) {
                 release = line.substring(BUILD.length(), line.indexOf('"', BUILD.length()));
             } else if (line.startsWith(PREFIX) && line.indexOf('{') < 0) {
                 int blank = line.indexOf(' ');
-                figures.put(line.substring(PREFIX.length(), blank), Double.parseDouble(line.substring(blank + 1)));
+                values.put(line.substring(PREFIX.length(), blank), Double.parseDouble(line.substring(blank + 1)));
             }
         }
-        return new Node(release, notReady, figures, troubles);
+        return new Node(release, notReady, values, problems);
     }
 }

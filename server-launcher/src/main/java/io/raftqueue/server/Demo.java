@@ -5,7 +5,7 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class Demo implements AutoCloseable {
     private static final int NODES = 3;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
-    private static final int PORT_TRIES = 1_000;
+    private static final int MAX_PORT_ATTEMPTS = 1_000;
     private static final String EMPTY = "{\"Data\":{}}\n";
 
     private final PrintWriter out;
@@ -51,42 +51,42 @@ final class Demo implements AutoCloseable {
 
     /** Runs all steps once. Returns whether every response was as expected. */
     boolean run() throws IOException, InterruptedException {
-        say("Starting three nodes in this JVM, with data in " + directory);
-        plan();
+        print("Starting three nodes in this JVM, with data in " + directory);
+        configureNodes();
         for (Settings settings : nodes) {
             start(settings);
         }
         join();
-        say("");
-        say("Send a comment through each node:");
+        print("");
+        print("Send a comment through each node:");
         for (int i = 0; i < NODES; i++) {
             send(i);
         }
-        say("");
-        say("Receive them in order, each from a different node:");
+        print("");
+        print("Receive them in order, each from a different node:");
         for (int i = 0; i < NODES; i++) {
             receive((i + 1) % NODES, "{\"Data\":" + comment(i) + "}\n");
         }
-        say("");
-        say("The queue is now empty on every node:");
+        print("");
+        print("The queue is now empty on every node:");
         for (int i = 0; i < NODES; i++) {
             receive(i, EMPTY);
         }
-        say("");
-        say(asExpected ? "All responses were as expected." : "Some responses were NOT as expected: see above.");
+        print("");
+        print(asExpected ? "All responses were as expected." : "Some responses were NOT as expected: see above.");
         return asExpected;
     }
 
-    void tellHowToGoOn() {
-        say("");
-        say("The nodes keep running until Ctrl-C. Try these in another terminal:");
-        say("  " + curlSend(0));
-        say("  " + curl(1, "/recieve"));
-        say("  " + curl(2, "/stats"));
-        say("  " + curl(0, "/members"));
+    void printNextSteps() {
+        print("");
+        print("The nodes keep running until Ctrl-C. Try these in another terminal:");
+        print("  " + curlSend(0));
+        print("  " + curl(1, "/recieve"));
+        print("  " + curl(2, "/stats"));
+        print("  " + curl(0, "/members"));
     }
 
-    private void plan() throws IOException {
+    private void configureNodes() throws IOException {
         List<Integer> ports = freePorts(2 * NODES);
         for (int i = 0; i < NODES; i++) {
             String id = "node0" + (i + 1);
@@ -100,7 +100,7 @@ final class Demo implements AutoCloseable {
                     null,
                     List.of(),
                     List.of(),
-                    Protection.NONE));
+                    SecuritySettings.NONE));
         }
     }
 
@@ -109,7 +109,7 @@ final class Demo implements AutoCloseable {
             throw CommandFailure.runtime("the demo was stopped during startup");
         }
         servers.add(RunningNode.start(settings, new NodeListener() {}));
-        say("  %s  raft %s  http http://%s%s"
+        print("  %s  raft %s  http http://%s%s"
                 .formatted(
                         settings.id(),
                         settings.raft(),
@@ -123,40 +123,44 @@ final class Demo implements AutoCloseable {
 
     /** Joins the other nodes, as -paddr does. */
     private void join() throws IOException, InterruptedException {
-        say("");
-        say("Join the other two nodes to the first:");
+        print("");
+        print("Join the other two nodes to the first:");
         for (Settings settings : nodes.subList(1, NODES)) {
             String body = settings.joinBody();
-            say("  curl -X POST -d '" + body + "' " + url(0, "/join"));
-            Answer answer = client.post(http(0), "/join", body);
-            check("HTTP 201", answer.status() == 201, answer);
+            print("  curl -X POST -d '" + body + "' " + url(0, "/join"));
+            Response response = client.post(http(0), "/join", body);
+            check("HTTP 201", response.status() == 201, response);
         }
         for (MemberStatus member : firstServer().node().status().members()) {
-            say("    " + member.id() + " " + member.role().title());
+            print("    " + member.id() + " " + member.role().title());
         }
     }
 
     private void send(int node) throws IOException, InterruptedException {
-        say("  " + curlSend(node));
-        Answer answer = client.post(http(node), "/send", comment(node));
+        print("  " + curlSend(node));
+        Response response = client.post(http(node), "/send", comment(node));
         check(
-                "HTTP 201, Message-Id " + answer.messageId().orElse("(none)"),
-                answer.status() == 201 && answer.messageId().isPresent(),
-                answer);
+                "HTTP 201, Message-Id " + response.messageId().orElse("(none)"),
+                response.status() == 201 && response.messageId().isPresent(),
+                response);
     }
 
     private void receive(int node, String expected) throws IOException, InterruptedException {
-        say("  " + curl(node, "/recieve"));
-        Answer answer = client.get(http(node), "/recieve");
-        check(answer.body().strip(), answer.status() == 200 && answer.body().equals(expected), answer);
+        print("  " + curl(node, "/recieve"));
+        Response response = client.get(http(node), "/recieve");
+        check(
+                response.body().strip(),
+                response.status() == 200 && response.body().equals(expected),
+                response);
     }
 
-    private void check(String right, boolean isRight, Answer answer) {
-        asExpected &= isRight;
-        say("    "
-                + (isRight
-                        ? right
-                        : "WRONG: HTTP " + answer.status() + " " + answer.body().strip()));
+    private void check(String successText, boolean passed, Response response) {
+        asExpected &= passed;
+        print("    "
+                + (passed
+                        ? successText
+                        : "WRONG: HTTP " + response.status() + " "
+                                + response.body().strip()));
     }
 
     private static String comment(int node) {
@@ -180,7 +184,7 @@ final class Demo implements AutoCloseable {
         return "http://" + http(node) + path;
     }
 
-    private void say(String line) {
+    private void print(String line) {
         out.println(line);
         out.flush();
     }
@@ -191,7 +195,7 @@ final class Demo implements AutoCloseable {
     private static List<Integer> freePorts(int count) throws IOException {
         var ports = new ArrayList<Integer>();
         int port = 10_000 + new Random().nextInt(20_000);
-        for (int tries = PORT_TRIES; ports.size() < count; tries--, port++) {
+        for (int tries = MAX_PORT_ATTEMPTS; ports.size() < count; tries--, port++) {
             try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 ports.add(socket.getLocalPort());
             } catch (BindException e) {

@@ -34,7 +34,7 @@ final class DemoCommand implements Callable<Integer> {
         try (demo) {
             boolean asExpected = demo.run();
             if (!once) {
-                demo.tellHowToGoOn();
+                demo.printNextSteps();
                 new CountDownLatch(1).await();
             }
             shutdown.exiting();

@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.http.MessageLines;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
             "3 if the queue does not exist."
         })
 final class ExportCommand implements Callable<Integer> {
-    private static final int BUFFER = 1 << 20;
+    private static final int BUFFER_BYTES = 1 << 20;
 
     @Parameters(paramLabel = "DIR", description = "The data directory.")
     private String directory = "";
@@ -51,13 +51,13 @@ final class ExportCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() {
-        var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER);
+        var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
         var lines = new MessageLines(out);
         List<String> missing;
-        Set<String> there = new TreeSet<>();
+        Set<String> existing = new TreeSet<>();
         try {
-            missing = NodeDirectory.at(Path.of(Given.atHome(directory)))
-                    .messages(name -> there.add(name) && (queues.isEmpty() || queues.contains(name)), message -> {
+            missing = NodeDirectory.at(Path.of(OptionValue.expandHome(directory)))
+                    .messages(name -> existing.add(name) && (queues.isEmpty() || queues.contains(name)), message -> {
                         try {
                             lines.write(message);
                         } catch (IOException e) {
@@ -75,13 +75,13 @@ final class ExportCommand implements Callable<Integer> {
             throw CommandFailure.runtime(CommandFailure.oneLine(e));
         }
         var err = Objects.requireNonNull(spec).commandLine().getErr();
-        missing.forEach(each -> err.println("MISSING: " + each));
+        missing.forEach(problem -> err.println("MISSING: " + problem));
         err.flush();
-        if (missing.isEmpty() && !there.containsAll(queues)) {
+        if (missing.isEmpty() && !existing.containsAll(queues)) {
             Set<String> unknown = new TreeSet<>(queues);
-            unknown.removeAll(there);
-            throw CommandFailure.nothing("there is no queue " + String.join(", ", unknown) + " in " + directory
-                    + (there.isEmpty() ? ", which has no queues" : ": it has " + String.join(", ", there)));
+            unknown.removeAll(existing);
+            throw CommandFailure.notFound("there is no queue " + String.join(", ", unknown) + " in " + directory
+                    + (existing.isEmpty() ? ", which has no queues" : ": it has " + String.join(", ", existing)));
         }
         return missing.isEmpty() ? 0 : CommandFailure.RUNTIME;
     }

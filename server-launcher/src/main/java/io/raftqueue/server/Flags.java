@@ -1,9 +1,9 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,12 +19,12 @@ import picocli.CommandLine.TypeConversionException;
 
 /** The flags of a node. Flags that are not on the command line are read from the environment. */
 final class Flags {
-    private static final String ENVIRONMENT = "RAFTQUEUE_";
+    private static final String VARIABLE_PREFIX = "RAFTQUEUE_";
     /**
      * Matches Kubernetes service variables such as RAFTQUEUE_PORT, RAFTQUEUE_SERVICE_HOST and
      * RAFTQUEUE_HTTP_PORT_3000_TCP_ADDR.
      */
-    private static final Pattern OF_KUBERNETES =
+    private static final Pattern KUBERNETES_VARIABLE =
             Pattern.compile("([A-Z0-9_]+_)?(SERVICE_HOST|SERVICE_PORT[A-Z0-9_]*|PORT(_[0-9]+_[A-Z0-9_]+)?)");
 
     @Option(
@@ -125,7 +125,7 @@ final class Flags {
     String jmx;
 
     @Mixin
-    final Login.Flags login = new Login.Flags();
+    final ClientCredentials.Flags login = new ClientCredentials.Flags();
 
     @Option(
             names = {"-insecure", "--insecure"},
@@ -154,39 +154,39 @@ final class Flags {
     @SuppressWarnings("UnusedVariable")
     private boolean version;
 
-    /** Like {@link Given#text}, for booleans. */
-    static Given<Boolean> bool(String name, @Nullable Boolean flag, Map<String, String> environment) {
+    /** Like {@link OptionValue#text}, for booleans. */
+    static OptionValue<Boolean> bool(String name, @Nullable Boolean flag, Map<String, String> environment) {
         if (flag != null) {
-            return new Given<>("-" + name, flag);
+            return new OptionValue<>("-" + name, flag);
         }
-        String value = environment.getOrDefault(Given.variable(name), "").strip();
+        String value = environment.getOrDefault(OptionValue.variable(name), "").strip();
         if (value.isEmpty()) {
-            return new Given<>("-" + name, false);
+            return new OptionValue<>("-" + name, false);
         }
         try {
-            return new Given<>(Given.variable(name), new GoBoolean().convert(value));
+            return new OptionValue<>(OptionValue.variable(name), new GoBoolean().convert(value));
         } catch (TypeConversionException e) {
-            throw CommandFailure.usage(Given.variable(name) + "=" + value + " is " + e.getMessage());
+            throw CommandFailure.usage(OptionValue.variable(name) + "=" + value + " is " + e.getMessage());
         }
     }
 
     /** Returns the variables that have the prefix but match no flag, except Kubernetes service variables. */
     static List<String> unknown(Map<String, String> environment) {
-        List<String> named = environment.keySet().stream()
-                .filter(name -> name.startsWith(ENVIRONMENT)
-                        && !OF_KUBERNETES
-                                .matcher(name.substring(ENVIRONMENT.length()))
+        List<String> candidates = environment.keySet().stream()
+                .filter(name -> name.startsWith(VARIABLE_PREFIX)
+                        && !KUBERNETES_VARIABLE
+                                .matcher(name.substring(VARIABLE_PREFIX.length()))
                                 .matches())
                 .sorted()
                 .toList();
-        if (named.isEmpty()) {
-            return named;
+        if (candidates.isEmpty()) {
+            return candidates;
         }
         Set<String> known = CommandSpec.forAnnotatedObject(new Flags()).options().stream()
-                .map(flag -> Given.variable(flag.names()[0].substring(1)))
+                .map(flag -> OptionValue.variable(flag.names()[0].substring(1)))
                 .collect(Collectors.toSet());
-        known.addAll(List.of(Login.TOKEN, ServerOptions.SERVER, ServerOptions.CONTEXT));
-        return named.stream().filter(name -> !known.contains(name)).toList();
+        known.addAll(List.of(ClientCredentials.TOKEN, ServerOptions.SERVER, ServerOptions.CONTEXT));
+        return candidates.stream().filter(name -> !known.contains(name)).toList();
     }
 
     /** Accepts the same spellings of true and false as Go's flag package. */

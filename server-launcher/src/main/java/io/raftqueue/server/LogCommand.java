@@ -43,7 +43,7 @@ final class LogCommand implements Callable<Integer> {
     int verify(@Parameters(paramLabel = "DIR", description = "The data directory.") String directory) {
         LogInspector.Report report = inspector(directory).verify();
         report.lines().forEach(command().getOut()::println);
-        return exitCode(report.whole());
+        return exitCode(report.intact());
     }
 
     @Command(customSynopsis = "queue log dump DIR", description = "Print one line per record.")
@@ -51,9 +51,9 @@ final class LogCommand implements Callable<Integer> {
         return exitCode(inspector(directory).dump(command().getOut()::println));
     }
 
-    private int exitCode(boolean whole) {
+    private int exitCode(boolean intact) {
         command().getOut().flush();
-        return whole ? 0 : CommandFailure.RUNTIME;
+        return intact ? 0 : CommandFailure.RUNTIME;
     }
 
     private static LogInspector inspector(String directory) {

@@ -23,8 +23,8 @@ import java.io.File;
 public final class LogSetup extends ContextAwareBase implements Configurator {
     @Override
     public ExecutionStatus configure(LoggerContext context) {
-        String given = System.getProperty("logback.configurationFile");
-        if (given != null && isThere(given)) {
+        String configurationFile = System.getProperty("logback.configurationFile");
+        if (configurationFile != null && exists(configurationFile)) {
             return ExecutionStatus.INVOKE_NEXT_IF_ANY;
         }
         var root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
@@ -39,22 +39,22 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         warnings.setLevel(Level.WARN.toString());
         root.addAppender(
                 console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %level %msg%n", warnings));
-        var everything = new ThresholdFilter();
-        everything.setLevel(Level.INFO.toString());
+        var infoFilter = new ThresholdFilter();
+        infoFilter.setLevel(Level.INFO.toString());
         var audit = context.getLogger("io.raftqueue.audit");
         audit.setLevel(Level.INFO);
         audit.setAdditive(false);
         audit.addAppender(
-                console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} AUDIT %msg%n", everything));
-        if (given != null) {
+                console(context, ConsoleTarget.SystemErr, "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} AUDIT %msg%n", infoFilter));
+        if (configurationFile != null) {
             context.getLogger(LogSetup.class)
-                    .warn("-Dlogback.configurationFile={} does not exist and is ignored", given);
+                    .warn("-Dlogback.configurationFile={} does not exist and is ignored", configurationFile);
         }
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 
     /** Logback accepts a URL, a file or a resource, and logs everything if it finds none of them. */
-    private static boolean isThere(String configuration) {
+    private static boolean exists(String configuration) {
         return configuration.contains(":/")
                 || new File(configuration).exists()
                 || LogSetup.class.getClassLoader().getResource(configuration) != null;

@@ -23,11 +23,13 @@ public final class Main {
 
     public static void main(String[] args) {
         // A node that gets SIGTERM early in startup has nothing to close, but must still exit with 0.
-        boolean serves = args.length == 0 || args[0].startsWith("-");
-        Shutdown early = serves ? Shutdown.onSignal(() -> {}) : null;
+        boolean runsNode = args.length == 0 || args[0].startsWith("-");
+        Shutdown early = runsNode ? Shutdown.onSignal(() -> {}) : null;
         SerialFilter.install();
-        shortenNameCache();
-        int code = OneCommand.of(args, System.getenv()).setOut(Output.stdout()).execute(args);
+        shortenDnsCache();
+        int code = SingleCommandLine.of(args, System.getenv())
+                .setOut(Output.stdout())
+                .execute(args);
         if (early != null) {
             early.exiting();
         }
@@ -38,7 +40,7 @@ public final class Main {
      * Limits the JVM's DNS cache to one second, so that a member with a new IP address is found quickly. The default is
      * 30 seconds, and 10 for failed lookups. A value set by the user is kept.
      */
-    private static void shortenNameCache() {
+    private static void shortenDnsCache() {
         if (Security.getProperty("networkaddress.cache.ttl") == null) {
             Security.setProperty("networkaddress.cache.ttl", "1");
             Security.setProperty("networkaddress.cache.negative.ttl", "1");
@@ -48,7 +50,7 @@ public final class Main {
     /** Returns a command line with all commands. They read only the given environment. */
     public static CommandLine commandLine(Map<String, String> environment) {
         var queue = new CommandLine(new ServeCommand(environment));
-        OneCommand.ALL.forEach(queue::addSubcommand);
+        SingleCommandLine.ALL.forEach(queue::addSubcommand);
         queue.getCommandSpec().version(version());
         return configured(queue);
     }
@@ -56,8 +58,9 @@ public final class Main {
     static CommandLine configured(CommandLine queue) {
         queue.setPosixClusteredShortOptionsAllowed(false);
         // Allows -n1, as head and tail do. Off elsewhere, where "send -hello" would parse as -h and exit with 0.
-        for (CommandLine each : queue.getSubcommands().values()) {
-            each.setPosixClusteredShortOptionsAllowed(each.getCommandSpec().findOption('n') != null);
+        for (CommandLine candidate : queue.getSubcommands().values()) {
+            candidate.setPosixClusteredShortOptionsAllowed(
+                    candidate.getCommandSpec().findOption('n') != null);
         }
         return queue
                 // Otherwise a message "@all", or "curl -d @body.json" after "work", would be expanded as an argument
@@ -70,8 +73,8 @@ public final class Main {
                 .setUsageHelpWidth(110)
                 .setUsageHelpAutoWidth(false)
                 .setExecutionStrategy(Main::run)
-                .setParameterExceptionHandler(Main::wrongCommandLine)
-                .setExecutionExceptionHandler((failure, command, parsed) -> failed(failure, command));
+                .setParameterExceptionHandler(Main::onUsageError)
+                .setExecutionExceptionHandler((failure, command, parsed) -> onFailure(failure, command));
     }
 
     /**
@@ -79,17 +82,17 @@ public final class Main {
      * cluster.
      */
     private static int run(ParseResult parsed) {
-        if (parsed.hasSubcommand() && parsed.matchedOptions().stream().anyMatch(flag -> !asksForText(flag))) {
+        if (parsed.hasSubcommand() && parsed.matchedOptions().stream().anyMatch(flag -> !isHelpOrVersion(flag))) {
             throw new ParameterException(parsed.commandSpec().commandLine(), "the command must be the first argument");
         }
         return new CommandLine.RunLast().execute(parsed);
     }
 
-    private static boolean asksForText(OptionSpec flag) {
+    private static boolean isHelpOrVersion(OptionSpec flag) {
         return flag.usageHelp() || flag.versionHelp();
     }
 
-    private static int wrongCommandLine(ParameterException failure, String[] args) {
+    private static int onUsageError(ParameterException failure, String[] args) {
         CommandLine command = failure.getCommandLine();
         for (int i = 1; i < args.length && args[0].startsWith("-"); i++) {
             if (command.getSubcommands().containsKey(args[i])) {
@@ -99,14 +102,14 @@ public final class Main {
         return usage(describe(failure), command);
     }
 
-    private static int failed(Exception failure, CommandLine command) throws Exception {
+    private static int onFailure(Exception failure, CommandLine command) throws Exception {
         if (!(failure instanceof CommandFailure expected)) {
             throw failure;
         }
         if (expected.exitCode() == CommandFailure.USAGE) {
             int code = usage(CommandFailure.oneLine(expected), command);
-            if (!expected.cure().isEmpty()) {
-                command.getErr().println("\n" + expected.cure());
+            if (!expected.remedy().isEmpty()) {
+                command.getErr().println("\n" + expected.remedy());
             }
             return code;
         }
@@ -162,8 +165,8 @@ public final class Main {
         if (failure.getCause() instanceof TypeConversionException conversion
                 && failure.getArgSpec() instanceof OptionSpec option) {
             // Picocli's messages start with the value.
-            String why = String.valueOf(conversion.getMessage()).replaceFirst("^'.*' is ", "");
-            return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + why;
+            String reason = String.valueOf(conversion.getMessage()).replaceFirst("^'.*' is ", "");
+            return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + reason;
         }
         return String.valueOf(failure.getMessage());
     }
@@ -171,11 +174,11 @@ public final class Main {
     /** Returns the suggestion with the smallest edit distance. */
     private static String nearest(String typed, List<String> words) {
         String word = typed.replaceFirst("=.*", "");
-        return Collections.min(words, Comparator.comparingInt(each -> errors(word, each)));
+        return Collections.min(words, Comparator.comparingInt(candidate -> editDistance(word, candidate)));
     }
 
     /** Returns the Levenshtein distance. */
-    private static int errors(String typed, String word) {
+    private static int editDistance(String typed, String word) {
         int[] row = IntStream.rangeClosed(0, word.length()).toArray();
         for (int i = 1; i <= typed.length(); i++) {
             int before = row[0];

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.secrets.CertificateFolder;
+import io.raftqueue.server.secrets.CertificateDirectory;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ final class NextSteps {
     private static final int RAFT_PORT = 3001;
     private static final int HTTP_PORT = 3000;
 
-    private final CertificateFolder folder;
+    private final CertificateDirectory directory;
     private final List<String> renewed;
     private final Map<String, HostPort> raft = new LinkedHashMap<>();
     private final Map<String, HostPort> http = new LinkedHashMap<>();
@@ -24,13 +24,13 @@ final class NextSteps {
     /**
      * @param renewed the nodes that already had a certificate
      */
-    NextSteps(CertificateFolder folder, List<String> renewed) throws IOException, GeneralSecurityException {
-        this.folder = folder;
+    NextSteps(CertificateDirectory directory, List<String> renewed) throws IOException, GeneralSecurityException {
+        this.directory = directory;
         this.renewed = renewed;
         // Nodes on the same machine need distinct ports.
-        var onMachine = new HashMap<String, Integer>();
-        folder.nodes().forEach((id, host) -> {
-            int before = onMachine.merge(host, 1, Integer::sum) - 1;
+        var nodesPerHost = new HashMap<String, Integer>();
+        directory.nodes().forEach((id, host) -> {
+            int before = nodesPerHost.merge(host, 1, Integer::sum) - 1;
             raft.put(id, new HostPort(host, RAFT_PORT + 2 * before));
             http.put(id, new HostPort(host, HTTP_PORT + 2 * before));
         });
@@ -69,8 +69,8 @@ final class NextSteps {
         String first = added.get(0);
         lines.add("");
         lines.add("See whether it serves, and send a message with the token of shop:");
-        lines.add("  curl --cacert " + folder.ca() + " https://" + http.get(first) + "/readyz");
-        lines.add("  curl --cacert " + folder.ca() + " -H \"Authorization: Bearer TOKEN\" -d hello https://"
+        lines.add("  curl --cacert " + directory.ca() + " https://" + http.get(first) + "/readyz");
+        lines.add("  curl --cacert " + directory.ca() + " -H \"Authorization: Bearer TOKEN\" -d hello https://"
                 + http.get(first) + "/queues/orders/messages");
         return lines;
     }
@@ -84,7 +84,7 @@ final class NextSteps {
         boolean local = address.host().equals("localhost")
                 || address.host().startsWith("127.")
                 || address.host().equals("::1");
-        String begin = added.size() == raft.size()
+        String bootstrapFlags = added.size() == raft.size()
                 ? "-members="
                         + raft.entrySet().stream()
                                 .map(member -> member.getKey() + "=" + member.getValue())
@@ -98,9 +98,9 @@ final class NextSteps {
         return "queue -id=%s %s -haddr=%s -tls=%s -access=%s"
                 .formatted(
                         node,
-                        begin,
+                        bootstrapFlags,
                         local ? address : ":" + address.port(),
-                        folder.file(node),
+                        directory.file(node),
                         Settings.DEFAULT_ACCESS);
     }
 }

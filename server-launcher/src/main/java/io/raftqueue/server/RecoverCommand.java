@@ -3,8 +3,8 @@ package io.raftqueue.server;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.Tls;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
-import io.raftqueue.server.client.terminal.Question;
+import io.raftqueue.server.client.terminal.Confirmation;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -43,7 +43,7 @@ final class RecoverCommand implements Callable<Integer> {
     private @Nullable String raddr;
 
     @Mixin
-    private final Question question = new Question();
+    private final Confirmation question = new Confirmation();
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -51,7 +51,7 @@ final class RecoverCommand implements Callable<Integer> {
     @Override
     public @Nullable Integer call() throws InterruptedException {
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        NodeDirectory node = NodeDirectory.at(Path.of(Given.atHome(directory)));
+        NodeDirectory node = NodeDirectory.at(Path.of(OptionValue.expandHome(directory)));
         try {
             if (raddr != null) {
                 node.raftAddress(raddr);
@@ -60,7 +60,7 @@ final class RecoverCommand implements Callable<Integer> {
             out.println(contents.id() + " of cluster " + contents.cluster() + ": last term " + contents.lastTerm()
                     + ", last index " + contents.lastIndex() + ", " + contents.messages() + " messages");
             out.flush();
-            Path certificates = Protection.certificates(new Given<>("-tls", tls), contents.id());
+            Path certificates = SecuritySettings.certificates(new OptionValue<>("-tls", tls), contents.id());
             if (certificates != null) {
                 node.tls(Tls.pem(certificates));
             }
@@ -72,7 +72,7 @@ final class RecoverCommand implements Callable<Integer> {
                         + "older ones, which will be redelivered. If another directory survived, recover "
                         + "the one with the highest last term, then index.");
                 out.flush();
-                question.ask("Let " + found.id() + " continue without them?");
+                question.confirm("Let " + found.id() + " continue without them?");
                 return true;
             });
             out.println(contents.id()

@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
             "2 on a usage error."
         })
 final class RestoreCommand implements Callable<Integer> {
-    private static final int PIECE = 256 << 10;
+    private static final int BUFFER_BYTES = 256 << 10;
 
     @Parameters(index = "0", paramLabel = "FILE", description = "A file written by \"queue backup\", or - for stdin.")
     private String backup = "";
@@ -47,10 +47,11 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() {
-        Path target = Path.of(Given.atHome(directory));
+        Path target = Path.of(OptionValue.expandHome(directory));
         BackupReader.Content content;
         try (InputStream stream = new BufferedInputStream(
-                backup.equals("-") ? System.in : Files.newInputStream(Path.of(Given.atHome(backup))), PIECE)) {
+                backup.equals("-") ? System.in : Files.newInputStream(Path.of(OptionValue.expandHome(backup))),
+                BUFFER_BYTES)) {
             content = BackupRestore.restore(stream, target);
         } catch (NoSuchFileException e) {
             throw CommandFailure.runtime("there is no file " + backup + ": specify a file written by \"queue backup\"");
@@ -63,10 +64,10 @@ final class RestoreCommand implements Callable<Integer> {
         } catch (IllegalStateException e) {
             throw CommandFailure.runtime("nothing was restored: " + CommandFailure.oneLine(e));
         }
-        Instant made = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
+        Instant createdAt = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         out.println(String.format(
-                Locale.ROOT, "%s has %,d messages, as they were at %s", target, content.messages(), made));
+                Locale.ROOT, "%s has %,d messages, as they were at %s", target, content.messages(), createdAt));
         out.println("start the first node with -dir=" + target + ", and all others with empty directories");
         out.flush();
         return 0;

@@ -38,7 +38,7 @@ record RunningNode(
             checkAccess(settings.protection().access());
         }
         RaftNode node = startNode(settings, listener);
-        boolean startedAsVoter = JoinThrough.isVoter(node.status());
+        boolean startedAsVoter = JoinTask.isVoter(node.status());
         HttpAdapter http = null;
         try {
             http = startHttp(settings, node);
@@ -58,7 +58,7 @@ record RunningNode(
                 .address(settings.http().toString())
                 .insecure(true)
                 .names(settings.browserNames());
-        Protection protection = settings.protection();
+        SecuritySettings protection = settings.protection();
         if (protection.access() != null) {
             builder.access(protection.access());
         }
@@ -73,7 +73,7 @@ record RunningNode(
     }
 
     private static @Nullable JmxPort startJmx(Settings settings, RaftNode node) {
-        Protection protection = settings.protection();
+        SecuritySettings protection = settings.protection();
         if (protection.jmxPort() == 0) {
             return null;
         }
@@ -81,7 +81,7 @@ record RunningNode(
         try {
             return JmxPort.open(
                     protection.jmxPort(),
-                    settings.hostForOthers(),
+                    settings.externalHost(),
                     tls::https,
                     Objects.requireNonNull(protection.access()));
         } catch (IOException e) {

@@ -63,6 +63,6 @@ final class ServeCommand implements Callable<Integer>, ServerOptions.Program {
         for (String name : Flags.unknown(environment)) {
             LOG.warn("{} is not a known setting and is ignored: -h lists all flags", name);
         }
-        return new NodeRun(Settings.of(flags, environment)).run();
+        return new NodeRunner(Settings.of(flags, environment)).run();
     }
 }

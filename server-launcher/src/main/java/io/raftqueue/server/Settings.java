@@ -5,7 +5,7 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ record Settings(
         @Nullable HostPort httpJoin,
         List<String> hosts,
         List<String> members,
-        Protection protection) {
+        SecuritySettings protection) {
     static final String DEFAULT_RADDR = "localhost:3001";
     static final String DEFAULT_HADDR = "localhost:3000";
     static final String DEFAULT_ACCESS = "access.txt";
@@ -57,7 +57,7 @@ record Settings(
 
     /** @throws CommandFailure if settings are malformed or contradict each other */
     static Settings of(Flags flags, Map<String, String> environment) {
-        Given<String> id = Given.text("id", flags.id, environment, "");
+        OptionValue<String> id = OptionValue.text("id", flags.id, environment, "");
         if (id.value().isEmpty()) {
             throw CommandFailure.usage("-id is missing: every node needs a unique name, as in -id=node01");
         }
@@ -66,36 +66,37 @@ record Settings(
                     + " is not a valid name: use 1 to 128 of the letters A-Z a-z, digits, dot, dash and "
                     + "underscore");
         }
-        Given<Boolean> leader = Flags.bool("leader", flags.leader, environment);
-        Given<String> paddr = Given.text("paddr", flags.paddr, environment, "");
-        Given<String> members = Given.text("members", flags.members, environment, "");
-        checkOneBeginning(leader, paddr, members);
+        OptionValue<Boolean> leader = Flags.bool("leader", flags.leader, environment);
+        OptionValue<String> paddr = OptionValue.text("paddr", flags.paddr, environment, "");
+        OptionValue<String> members = OptionValue.text("members", flags.members, environment, "");
+        checkBootstrapFlags(leader, paddr, members);
 
         Map<String, HostPort> membership = parseMembers(members, id.value());
-        Given<String> raddr = Given.text("raddr", flags.raddr, environment, "");
+        OptionValue<String> raddr = OptionValue.text("raddr", flags.raddr, environment, "");
         HostPort raft = raftAddress(raddr, members, membership.get(id.value()));
-        Given<String> rbind = Given.text("rbind", flags.rbind, environment, "");
+        OptionValue<String> rbind = OptionValue.text("rbind", flags.rbind, environment, "");
         HostPort raftBind =
-                rbind.value().isEmpty() ? null : Given.address(rbind.source(), rbind.value(), Use.TO_LISTEN);
-        Given<String> haddr = Given.text("haddr", flags.haddr, environment, DEFAULT_HADDR);
-        HostPort http = Given.address(haddr.source(), haddr.value(), Use.TO_LISTEN);
+                rbind.value().isEmpty() ? null : OptionValue.address(rbind.source(), rbind.value(), Use.BIND);
+        OptionValue<String> haddr = OptionValue.text("haddr", flags.haddr, environment, DEFAULT_HADDR);
+        HostPort http = OptionValue.address(haddr.source(), haddr.value(), Use.BIND);
         if (paddr.value().indexOf(',') >= 0) {
             throw CommandFailure.usage(paddr.source() + " takes one address: that of any node of the cluster");
         }
-        HostPort httpJoin = paddr.value().isEmpty() ? null : Given.address(paddr.source(), paddr.value(), Use.TO_REACH);
+        HostPort httpJoin =
+                paddr.value().isEmpty() ? null : OptionValue.address(paddr.source(), paddr.value(), Use.CONNECT);
         HostPort listening = raftBind == null ? raft : raftBind;
         if (listening.port() == http.port() && listening.host().equals(http.host())) {
             throw CommandFailure.usage(
                     "Raft and HTTP cannot share " + http + ": use another port for -raddr or -haddr");
         }
-        Protection protection = Protection.of(flags, environment, id.value());
+        SecuritySettings protection = SecuritySettings.of(flags, environment, id.value());
         if (!Flags.bool("insecure", flags.insecure, environment).value()) {
-            var gate = new Gate(protection, id.value(), raft, membership);
-            gate.raft(raddr.source(), raft);
-            gate.raft(rbind.source(), raftBind);
-            gate.http(haddr.source(), http);
+            var exposure = new ExposureCheck(protection, id.value(), raft, membership);
+            exposure.checkRaft(raddr.source(), raft);
+            exposure.checkRaft(rbind.source(), raftBind);
+            exposure.checkHttp(haddr.source(), http);
         }
-        String directory = directory(Given.asTyped("dir", flags.dir, environment, "./data/" + id.value()));
+        String directory = directory(OptionValue.raw("dir", flags.dir, environment, "./data/" + id.value()));
         return new Settings(
                 id.value(),
                 leader.value(),
@@ -104,7 +105,7 @@ record Settings(
                 raftBind,
                 http,
                 httpJoin,
-                parseHosts(Given.text("host", flags.host, environment, "")),
+                parseHosts(OptionValue.text("host", flags.host, environment, "")),
                 membership.entrySet().stream()
                         .map(member -> member.getKey() + "=" + member.getValue())
                         .toList(),
@@ -116,7 +117,8 @@ record Settings(
         return Name.isValid(text) && !text.equals(".") && !text.equals("..");
     }
 
-    private static void checkOneBeginning(Given<Boolean> leader, Given<String> paddr, Given<String> members) {
+    private static void checkBootstrapFlags(
+            OptionValue<Boolean> leader, OptionValue<String> paddr, OptionValue<String> members) {
         if (leader.value() && !paddr.value().isEmpty()) {
             throw CommandFailure.usage(leader.source() + " starts a new cluster, " + paddr.source()
                     + " joins an existing one: remove one of them");
@@ -128,7 +130,7 @@ record Settings(
         }
     }
 
-    private static List<String> parseHosts(Given<String> hosts) {
+    private static List<String> parseHosts(OptionValue<String> hosts) {
         if (hosts.value().isEmpty()) {
             return List.of();
         }
@@ -143,7 +145,7 @@ record Settings(
         return names;
     }
 
-    private static Map<String, HostPort> parseMembers(Given<String> members, String self) {
+    private static Map<String, HostPort> parseMembers(OptionValue<String> members, String self) {
         Map<String, HostPort> parsed = new LinkedHashMap<>();
         if (members.value().isEmpty()) {
             return parsed;
@@ -154,7 +156,7 @@ record Settings(
                 throw CommandFailure.usage(members.source() + ": '" + member + "' is not a valid member: write "
                         + "node01=host1:3001,node02=host2:3001,node03=host3:3001");
             }
-            HostPort address = Given.address(members.source(), member.substring(equals + 1), Use.TO_REACH);
+            HostPort address = OptionValue.address(members.source(), member.substring(equals + 1), Use.CONNECT);
             if (parsed.containsValue(address)) {
                 throw CommandFailure.usage(
                         members.source() + ": two members have the address " + address + ": addresses must be unique");
@@ -175,17 +177,18 @@ record Settings(
         return parsed;
     }
 
-    private static HostPort raftAddress(Given<String> raddr, Given<String> members, @Nullable HostPort listed) {
+    private static HostPort raftAddress(
+            OptionValue<String> raddr, OptionValue<String> members, @Nullable HostPort listed) {
         if (raddr.value().isEmpty()) {
-            return listed != null ? listed : Given.address(raddr.source(), DEFAULT_RADDR, Use.TO_REACH);
+            return listed != null ? listed : OptionValue.address(raddr.source(), DEFAULT_RADDR, Use.CONNECT);
         }
-        HostPort given = Given.address(raddr.source(), raddr.value(), Use.TO_REACH);
-        if (listed != null && !listed.equals(given)) {
-            throw CommandFailure.usage(raddr.source() + "=" + given + " is not this node's address in "
+        HostPort configured = OptionValue.address(raddr.source(), raddr.value(), Use.CONNECT);
+        if (listed != null && !listed.equals(configured)) {
+            throw CommandFailure.usage(raddr.source() + "=" + configured + " is not this node's address in "
                     + members.source() + ", which is " + listed + ": leave " + raddr.source()
-                    + " out, or use -rbind=" + given + " to listen there");
+                    + " out, or use -rbind=" + configured + " to listen there");
         }
-        return given;
+        return configured;
     }
 
     /** Whether only this machine can reach the address. An empty host means all interfaces, so it never is. */
@@ -194,8 +197,8 @@ record Settings(
             return false;
         }
         try {
-            for (InetAddress each : InetAddress.getAllByName(address.host())) {
-                if (!each.isLoopbackAddress()) {
+            for (InetAddress resolved : InetAddress.getAllByName(address.host())) {
+                if (!resolved.isLoopbackAddress()) {
                     return false;
                 }
             }
@@ -211,19 +214,19 @@ record Settings(
      * adds a carriage return. If a directory with the literal name exists, it is used instead, because it may hold the
      * node's data.
      */
-    private static String directory(Given<String> given) {
-        String typed = given.value();
-        checkPath(typed);
-        String meant = Given.atHome(typed.strip());
-        if (!meant.equals(typed) && Files.isDirectory(Path.of(typed))) {
+    private static String directory(OptionValue<String> configured) {
+        String literal = configured.value();
+        checkPath(literal);
+        String normalized = OptionValue.expandHome(literal.strip());
+        if (!normalized.equals(literal) && Files.isDirectory(Path.of(literal))) {
             LOG.warn(
                     "{}: using the existing directory named \"{}\" instead of {}",
-                    given.source(),
-                    typed.replace("\r", "\\r"),
-                    meant);
-            return typed;
+                    configured.source(),
+                    literal.replace("\r", "\\r"),
+                    normalized);
+            return literal;
         }
-        return meant;
+        return normalized;
     }
 
     private static void checkPath(String directory) {
@@ -248,7 +251,7 @@ record Settings(
     /**
      * Returns the host that other machines use for this one, even if HTTP listens only on loopback, as behind a proxy.
      */
-    String hostForOthers() {
+    String externalHost() {
         return isLoopback("-haddr", http) ? raft.host() : advertisedHttp().host();
     }
 

@@ -13,7 +13,7 @@ final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
     /** Less than the ten seconds that the documentation promises and that Docker allows by default. */
-    private static final Duration LIMIT = Duration.ofSeconds(9);
+    private static final Duration TIMEOUT = Duration.ofSeconds(9);
 
     private static final AtomicReference<Shutdown> LATEST = new AtomicReference<>();
 
@@ -31,10 +31,10 @@ final class Shutdown {
      */
     static Shutdown onSignal(Runnable close) {
         var shutdown = new Shutdown(close);
-        Runtime.getRuntime().addShutdownHook(new Thread(shutdown::signalled, "shutdown"));
-        Shutdown before = LATEST.getAndSet(shutdown);
-        if (before != null) {
-            before.exiting();
+        Runtime.getRuntime().addShutdownHook(new Thread(shutdown::runHook, "shutdown"));
+        Shutdown previous = LATEST.getAndSet(shutdown);
+        if (previous != null) {
+            previous.exiting();
         }
         return shutdown;
     }
@@ -44,7 +44,7 @@ final class Shutdown {
         exiting = true;
     }
 
-    private void signalled() {
+    private void runHook() {
         if (exiting) {
             return;
         }
@@ -63,8 +63,8 @@ final class Shutdown {
         closer.setDaemon(true);
         closer.start();
         try {
-            if (!closed.await(LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("still not closed after {} s: forcing exit, which loses no data", LIMIT.toSeconds());
+            if (!closed.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.warn("still not closed after {} s: forcing exit, which loses no data", TIMEOUT.toSeconds());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

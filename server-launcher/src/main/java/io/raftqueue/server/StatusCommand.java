@@ -2,8 +2,8 @@ package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.Login;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -70,8 +70,8 @@ final class StatusCommand implements Callable<Integer> {
             }
             return new StatusWatch(cluster, options.output(), Duration.ofSeconds(watch)).run();
         }
-        NodeClient client = cluster.node().within(TIMEOUT);
-        HostPort node = firstThatAnswers(client, cluster.servers());
+        NodeClient client = cluster.node().withTimeout(TIMEOUT);
+        HostPort node = firstResponsive(client, cluster.servers());
         JsonNode stats = json(client, node, "/stats");
         JsonNode members = json(client, node, "/members").path("members");
         // Knowing a leader does not imply readiness: its disk may hang, or this node may have left the cluster.
@@ -89,7 +89,7 @@ final class StatusCommand implements Callable<Integer> {
         if (notReady != null) {
             out.println(notServing(id, notReady));
         }
-        findings(stats, members).forEach(out::println);
+        problems(stats, members).forEach(out::println);
         String difference = AccessFiles.difference(client, stats, members);
         if (difference != null) {
             out.println(difference);
@@ -99,7 +99,7 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** Returns the first server that responds, or else the last one, whose error the caller then reports. */
-    private static HostPort firstThatAnswers(NodeClient client, List<HostPort> servers) throws InterruptedException {
+    private static HostPort firstResponsive(NodeClient client, List<HostPort> servers) throws InterruptedException {
         int last = servers.size() - 1;
         for (HostPort server : servers.subList(0, last)) {
             try {
@@ -112,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
         return servers.get(last);
     }
 
-    static @Nullable String notReady(NodeClient.Answer readiness) {
+    static @Nullable String notReady(NodeClient.Response readiness) {
         if (readiness.status() == 200) {
             return null;
         }
@@ -130,11 +130,11 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** Returns the cluster problems that can be detected on nodes of any release. */
-    static List<String> findings(JsonNode stats, JsonNode members) {
+    static List<String> problems(JsonNode stats, JsonNode members) {
         var found = new ArrayList<String>();
-        String shortage = shortage(members);
-        if (shortage != null) {
-            found.add(shortage);
+        String quorumWarning = quorumWarning(members);
+        if (quorumWarning != null) {
+            found.add(quorumWarning);
         }
         String sendsRefused = stats.path("sends_refused").asText("");
         if (!sendsRefused.isEmpty()) {
@@ -147,21 +147,21 @@ final class StatusCommand implements Callable<Integer> {
      * Describes the effect of unreachable voters on the quorum. Returns null if all are reachable, or if the quorum is
      * already lost, which is reported elsewhere.
      */
-    static @Nullable String shortage(JsonNode members) {
-        var silent = new ArrayList<String>();
+    static @Nullable String quorumWarning(JsonNode members) {
+        var unreachable = new ArrayList<String>();
         int voters = 0;
         for (JsonNode member : members) {
             if (member.path("voter").asBoolean()) {
                 voters++;
                 if (!member.path("reachable").asBoolean()) {
-                    silent.add(member.path("id").asText());
+                    unreachable.add(member.path("id").asText());
                 }
             }
         }
-        int spare = voters - silent.size() - (voters / 2 + 1);
-        return silent.isEmpty() || spare < 0
+        int spare = voters - unreachable.size() - (voters / 2 + 1);
+        return unreachable.isEmpty() || spare < 0
                 ? null
-                : String.join(", ", silent) + (silent.size() == 1 ? " is" : " are") + " not reached: "
+                : String.join(", ", unreachable) + (unreachable.size() == 1 ? " is" : " are") + " not reached: "
                         + (spare == 0 ? "one more failure stops the queue" : "a majority is left");
     }
 
@@ -180,7 +180,7 @@ final class StatusCommand implements Callable<Integer> {
         return text.isEmpty() ? "-" : text;
     }
 
-    private static NodeClient.Answer get(NodeClient client, HostPort node, String path) throws InterruptedException {
+    private static NodeClient.Response get(NodeClient client, HostPort node, String path) throws InterruptedException {
         try {
             return client.get(node, path);
         } catch (IOException e) {
@@ -190,20 +190,20 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static JsonNode json(NodeClient client, HostPort node, String path) throws InterruptedException {
-        NodeClient.Answer answer = get(client, node, path);
-        if (answer.wantsHttps()) {
+        NodeClient.Response response = get(client, node, path);
+        if (response.requiresHttps()) {
             throw CommandFailure.runtime(
                     node + " requires https: add --ca=FILE with the cluster's ca.pem, and --token-file=FILE if it "
                             + "requires tokens");
         }
-        if (answer.status() == 401 || answer.status() == 403) {
-            throw CommandFailure.runtime(node + path + " responded with " + answer.detail()
-                    + "; pass the token with --token-file=FILE or in " + Login.TOKEN);
+        if (response.status() == 401 || response.status() == 403) {
+            throw CommandFailure.runtime(node + path + " responded with " + response.detail()
+                    + "; pass the token with --token-file=FILE or in " + ClientCredentials.TOKEN);
         }
-        if (answer.status() != 200 || !answer.json().isObject()) {
-            throw CommandFailure.runtime(node + path + " responded with " + answer.detail()
+        if (response.status() != 200 || !response.json().isObject()) {
+            throw CommandFailure.runtime(node + path + " responded with " + response.detail()
                     + ": specify the HTTP address of a RaftQueue node");
         }
-        return answer.json();
+        return response.json();
     }
 }

@@ -26,23 +26,23 @@ import org.jspecify.annotations.Nullable;
  * per poll to a pipe.
  */
 final class StatusWatch {
-    private static final int MOST_QUEUES = 20;
+    private static final int MAX_QUEUES = 20;
     private static final String HOME = "\u001b[H";
     private static final String END_OF_LINE = "\u001b[K";
     private static final String REST_OF_SCREEN = "\u001b[J";
 
     private final ClusterClient client;
     private final Output out;
-    private final Duration every;
+    private final Duration interval;
     /** The sent and received totals of each queue at the last poll. */
-    private Map<String, long[]> before = new HashMap<>();
+    private Map<String, long[]> previousCounts = new HashMap<>();
 
-    private long lookedAt;
+    private long lastPollNanos;
 
-    StatusWatch(ClusterClient client, Output out, Duration every) {
+    StatusWatch(ClusterClient client, Output out, Duration interval) {
         this.client = client;
         this.out = out;
-        this.every = every;
+        this.interval = interval;
     }
 
     /** Runs until the process exits or stdout is closed. */
@@ -53,23 +53,23 @@ final class StatusWatch {
             return thread;
         });
         for (boolean first = true; ; first = false) {
-            ObjectNode round;
+            ObjectNode report;
             try {
-                round = round(ClusterView.look(client, threads));
+                report = report(ClusterView.fetch(client, threads));
             } catch (CommandFailure failure) {
                 if (first) {
                     throw failure; // the address is probably wrong
                 }
-                round = JsonNodeFactory.instance.objectNode().put("time", now());
-                round.putArray("wrong").add(CommandFailure.oneLine(failure));
+                report = JsonNodeFactory.instance.objectNode().put("time", now());
+                report.putArray("wrong").add(CommandFailure.oneLine(failure));
             }
             if (out.isJson()) {
-                out.json(round);
+                out.json(report);
             } else {
-                String screen = String.join(END_OF_LINE + "\n", lines(round));
+                String screen = String.join(END_OF_LINE + "\n", lines(report));
                 out.line(HOME + screen + END_OF_LINE + REST_OF_SCREEN);
             }
-            TimeUnit.MILLISECONDS.sleep(every.toMillis());
+            TimeUnit.MILLISECONDS.sleep(interval.toMillis());
         }
     }
 
@@ -78,84 +78,84 @@ final class StatusWatch {
     }
 
     /** Converts a view into the JSON that is printed to a pipe. */
-    ObjectNode round(ClusterView seen) {
+    ObjectNode report(ClusterView view) {
         long at = System.nanoTime();
-        double seconds = before.isEmpty() ? 0 : (at - lookedAt) / 1e9;
-        lookedAt = at;
+        double seconds = previousCounts.isEmpty() ? 0 : (at - lastPollNanos) / 1e9;
+        lastPollNanos = at;
         var counts = new HashMap<String, long[]>();
         var queues = JsonNodeFactory.instance.arrayNode();
-        for (JsonNode queue : seen.queues()) {
+        for (JsonNode queue : view.queues()) {
             String name = queue.path("name").asText();
             long[] count = {
                 queue.path("sent").asLong(),
                 queue.path("taken").asLong() + queue.path("acked").asLong()
             };
             counts.put(name, count);
-            long[] last = before.get(name);
+            long[] last = previousCounts.get(name);
             ObjectNode row = queues.addObject().put("name", name);
             row.put("ready", queue.path("depth").asLong());
-            for (String figure : List.of("leased", "delayed", "dead")) {
-                row.put(figure, queue.path(figure).asLong());
+            for (String field : List.of("leased", "delayed", "dead")) {
+                row.put(field, queue.path(field).asLong());
             }
             row.put("oldestAge", queue.path("oldestAge").asText());
             row.put("sentPerSecond", rate(last, count, 0, seconds));
             row.put("receivedPerSecond", rate(last, count, 1, seconds));
         }
-        before = counts;
-        ObjectNode round = JsonNodeFactory.instance.objectNode().put("time", now());
-        round.put("cluster", seen.stats().path("cluster").asText());
-        round.put("leader", seen.stats().path("leader").asText());
-        var wrong = round.putArray("wrong");
-        Troubles.of(seen).forEach(wrong::add);
-        var members = round.putArray("members");
-        for (JsonNode member : seen.members()) {
-            members.add(member(member, seen.nodes().get(member.path("id").asText())));
+        previousCounts = counts;
+        ObjectNode report = JsonNodeFactory.instance.objectNode().put("time", now());
+        report.put("cluster", view.stats().path("cluster").asText());
+        report.put("leader", view.stats().path("leader").asText());
+        var problems = report.putArray("wrong");
+        ClusterProblems.of(view).forEach(problems::add);
+        var members = report.putArray("members");
+        for (JsonNode member : view.members()) {
+            members.add(member(member, view.nodes().get(member.path("id").asText())));
         }
-        round.set("queues", queues);
-        return round;
+        report.set("queues", queues);
+        return report;
     }
 
-    private static long rate(long @Nullable [] last, long[] count, int which, double seconds) {
-        return last == null || seconds <= 0 ? 0 : Math.round((count[which] - last[which]) / seconds);
+    private static long rate(long @Nullable [] last, long[] count, int index, double seconds) {
+        return last == null || seconds <= 0 ? 0 : Math.round((count[index] - last[index]) / seconds);
     }
 
-    private static ObjectNode member(JsonNode member, ClusterView.@Nullable Node itself) {
+    private static ObjectNode member(JsonNode member, ClusterView.@Nullable Node node) {
         ObjectNode row = JsonNodeFactory.instance
                 .objectNode()
                 .put("id", member.path("id").asText())
                 .put("role", member.path("role").asText())
                 .put("lag", member.path("lag").isNumber() ? member.path("lag").asLong() : null);
-        if (itself != null) {
-            row.put("ready", itself.notReady() == null)
-                    .put("release", itself.release())
-                    .put("diskFreeBytes", (long) itself.figure("disk_free_bytes"))
-                    .put("logBytes", (long) itself.figure("log_bytes"));
+        if (node != null) {
+            row.put("ready", node.notReady() == null)
+                    .put("release", node.release())
+                    .put("diskFreeBytes", (long) node.metric("disk_free_bytes"))
+                    .put("logBytes", (long) node.metric("log_bytes"));
         }
         return row;
     }
 
     /** Formats the JSON of a poll for a terminal. */
-    static List<String> lines(JsonNode round) {
+    static List<String> lines(JsonNode report) {
         var lines = new ArrayList<String>();
-        lines.add("cluster " + Output.orDash(round.path("cluster").asText("")) + ", leader "
-                + Output.orDash(round.path("leader").asText("")) + ", "
-                + round.path("time").asText());
+        lines.add("cluster " + Output.orDash(report.path("cluster").asText("")) + ", leader "
+                + Output.orDash(report.path("leader").asText("")) + ", "
+                + report.path("time").asText());
         lines.add("");
-        round.path("wrong").forEach(text -> lines.add("! " + text.asText()));
-        if (round.path("wrong").isEmpty()) {
+        report.path("wrong").forEach(text -> lines.add("! " + text.asText()));
+        if (report.path("wrong").isEmpty()) {
             lines.add("no problems found");
         }
-        if (round.path("members").isEmpty()) {
+        if (report.path("members").isEmpty()) {
             return lines;
         }
         lines.add("");
         var members = new ArrayList<List<String>>();
-        round.path("members").forEach(member -> members.add(row(member)));
+        report.path("members").forEach(member -> members.add(row(member)));
         members.sort(Comparator.comparing(row -> row.get(0)));
         members.add(0, List.of("NODE", "ROLE", "RELEASE", "LAG", "DISK FREE", "LOG"));
         lines.addAll(Output.table(members));
         lines.add("");
-        lines.addAll(queues(round.path("queues")));
+        lines.addAll(queues(report.path("queues")));
         return lines;
     }
 
@@ -176,20 +176,20 @@ final class StatusWatch {
         sorted.sort(Comparator.comparingLong(StatusWatch::age).reversed());
         var rows = new ArrayList<List<String>>();
         rows.add(List.of("QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "IN/S", "OUT/S"));
-        for (JsonNode queue : sorted.subList(0, Math.min(MOST_QUEUES, sorted.size()))) {
+        for (JsonNode queue : sorted.subList(0, Math.min(MAX_QUEUES, sorted.size()))) {
             rows.add(List.of(
                     queue.path("name").asText(),
                     queue.path("ready").asText(),
                     queue.path("leased").asText(),
                     queue.path("delayed").asText(),
                     queue.path("dead").asText(),
-                    age(queue) == 0 ? "-" : TimeText.about(age(queue)),
+                    age(queue) == 0 ? "-" : TimeText.rounded(age(queue)),
                     queue.path("sentPerSecond").asText(),
                     queue.path("receivedPerSecond").asText()));
         }
         List<String> lines = new ArrayList<>(Output.table(rows));
-        if (sorted.size() > MOST_QUEUES) {
-            lines.add("and " + (sorted.size() - MOST_QUEUES) + " more");
+        if (sorted.size() > MAX_QUEUES) {
+            lines.add("and " + (sorted.size() - MAX_QUEUES) + " more");
         }
         return lines;
     }

@@ -46,7 +46,7 @@ final class TokenCommand implements Callable<Integer> {
             index = "2..*",
             paramLabel = "QUEUES",
             description = "Queues that the roles apply to, such as orders or orders*,mails. Default: all.")
-    private List<String> more = List.of();
+    private List<String> remainingArguments = List.of();
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -56,7 +56,7 @@ final class TokenCommand implements Callable<Integer> {
     }
 
     /** Returns a warning if stdout is a world-readable file, and null otherwise. */
-    static @Nullable String exposed(Path stdout) {
+    static @Nullable String exposureWarning(Path stdout) {
         try {
             Path file = stdout.toRealPath();
             return Files.isRegularFile(file)
@@ -71,9 +71,10 @@ final class TokenCommand implements Callable<Integer> {
     @Override
     public @Nullable Integer call() {
         CommandLine command = Objects.requireNonNull(spec).commandLine();
-        String words = String.join(" ", roles, String.join(" ", more)).strip();
-        if (!more.isEmpty() && isRole(more.get(0))) {
-            String word = more.get(0);
+        String words =
+                String.join(" ", roles, String.join(" ", remainingArguments)).strip();
+        if (!remainingArguments.isEmpty() && isRole(remainingArguments.get(0))) {
+            String word = remainingArguments.get(0);
             throw CommandFailure.usage("cannot create a token for " + name + ": separate roles with commas, as in "
                     + roles + "," + word + "; for a queue with that name, write " + word + "," + word);
         }
@@ -84,9 +85,9 @@ final class TokenCommand implements Callable<Integer> {
             command.getErr()
                     .println("Created a token for " + name + " (" + words + "). It is shown only once; " + access
                             + " stores its hash. Nodes that use this file accept it within seconds.");
-            String exposed = exposed(Path.of("/dev/stdout"));
-            if (exposed != null) {
-                command.getErr().println(exposed);
+            String exposureWarning = exposureWarning(Path.of("/dev/stdout"));
+            if (exposureWarning != null) {
+                command.getErr().println(exposureWarning);
             }
             return 0;
         } catch (IllegalArgumentException e) {

@@ -21,20 +21,20 @@ class AckedThenKilledIT {
     final Processes processes = new Processes();
 
     @Test
-    void whatWasAcknowledgedIsThereWhenTheLeaderIsGone() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void acknowledgedMessageSurvivesLeaderKill() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         var random = new Random(SEED);
-        var toTheAnswer = new Timings();
+        var readLatencies = new Timings();
 
         for (int round = 0; round < ROUNDS; round++) {
             int leader = cluster.leader();
             int sender = random.nextInt(3);
             int reader = (leader + 1 + random.nextInt(2)) % 3;
             String content = "round " + round;
-            String as = "round %d (leader %d, sender %d, reader %d, seed %d)"
+            String description = "round %d (leader %d, sender %d, reader %d, seed %d)"
                     .formatted(round, leader, sender, reader, SEED);
 
-            assertThat(cluster.send(sender, content).status()).as(as).isEqualTo(201);
+            assertThat(cluster.send(sender, content).status()).as(description).isEqualTo(201);
             cluster.node(leader).kill();
             long killed = System.nanoTime();
             if (random.nextBoolean()) {
@@ -43,23 +43,24 @@ class AckedThenKilledIT {
                         .json()
                         .path("messages");
                 assertThat(seen.findValuesAsText("content"))
-                        .as("browsed, not taken, %s", as)
+                        .as("browsed, not taken, %s", description)
                         .containsExactly(content);
-                toTheAnswer.addSince(killed);
-                assertThat(cluster.receive(reader)).as(as).isEqualTo(content);
+                readLatencies.addSince(killed);
+                assertThat(cluster.receive(reader)).as(description).isEqualTo(content);
             } else {
-                assertThat(cluster.receive(reader)).as(as).isEqualTo(content);
-                toTheAnswer.addSince(killed);
+                assertThat(cluster.receive(reader)).as(description).isEqualTo(content);
+                readLatencies.addSince(killed);
             }
             assertThat(cluster.receive(3 - leader - reader))
-                    .as("once only, %s", as)
+                    .as("once only, %s", description)
                     .isNull();
 
             if ((round + 1) % 20 == 0 || round + 1 == ROUNDS) {
-                System.out.println("kill -9 of the leader after an ack, to the message read elsewhere: " + toTheAnswer);
+                System.out.println(
+                        "kill -9 of the leader after an ack, to the message read elsewhere: " + readLatencies);
             }
             cluster.start(leader);
-            cluster.awaitComplete();
+            cluster.awaitFormed();
         }
     }
 }

@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
  */
 class AlertsTest {
     /** Metrics that only the leader of a multi-node cluster exports. */
-    private static final Set<String> ON_LEADERS_OF_MANY = Set.of("raftqueue_member_lag");
+    private static final Set<String> LEADER_ONLY_METRICS = Set.of("raftqueue_member_lag");
 
-    private static Set<String> found(String pattern, String text) {
+    private static Set<String> findAll(String pattern, String text) {
         return Pattern.compile(pattern)
                 .matcher(text)
                 .results()
@@ -45,14 +45,14 @@ class AlertsTest {
 
     /** The same Prometheus monitors other programs, which also export {@code up} and a start time. */
     @Test
-    void noRuleIsAboutOtherPrograms() throws Exception {
+    void noRuleMatchesOtherPrograms() throws Exception {
         assertThat(expressions().stream().flatMap(expression -> Stream.of(expression.split(" or "))))
                 .allSatisfy(alternative -> assertThat(alternative).contains("raftqueue_"));
     }
 
     /** Runs the failure scenarios in {@code alerts_test.yml} through promtool. */
     @Test
-    void eachFailureIsToldByItsRule() throws Exception {
+    void eachFailureFiresItsAlert() throws Exception {
         Process promtool;
         try {
             promtool = new ProcessBuilder("promtool", "test", "rules", "src/test/resources/alerts_test.yml")
@@ -62,31 +62,31 @@ class AlertsTest {
             Prerequisites.missing("promtool");
             return;
         }
-        String said = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(promtool.waitFor()).as(said).isZero();
+        String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(promtool.waitFor()).as(output).isZero();
     }
 
     @Test
-    void everyFigureThatARuleNamesIsThere() throws Exception {
+    void everyMetricUsedByARuleIsExported() throws Exception {
         String expressions = String.join("\n", expressions());
-        Set<String> asked = found("\\b((?:raftqueue|process|jvm)_[a-z0-9_]+)", expressions);
-        assertThat(asked).hasSizeGreaterThan(10);
-        asked.remove("raftqueue_certificate_days_left"); // exported only by nodes with certificates
+        Set<String> referenced = findAll("\\b((?:raftqueue|process|jvm)_[a-z0-9_]+)", expressions);
+        assertThat(referenced).hasSizeGreaterThan(10);
+        referenced.remove("raftqueue_certificate_days_left"); // exported only by nodes with certificates
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
             node.queue("orders", PayloadCodec.string()).send("one");
             String metrics = new NodeClient(Duration.ofSeconds(10))
-                    .get(HostPort.parse(http.address(), HostPort.Use.TO_REACH), "/metrics")
+                    .get(HostPort.parse(http.address(), HostPort.Use.CONNECT), "/metrics")
                     .body();
-            assertThat(found("(?m)^([a-z0-9_]+)[{ ]", metrics))
-                    .containsAll(asked.stream()
-                            .filter(name -> !ON_LEADERS_OF_MANY.contains(name))
+            assertThat(findAll("(?m)^([a-z0-9_]+)[{ ]", metrics))
+                    .containsAll(referenced.stream()
+                            .filter(name -> !LEADER_ONLY_METRICS.contains(name))
                             .filter(name ->
                                     !name.equals("raftqueue_http_responses_total")) // this is the first response
                             .toList());
-            assertThat(found("(?m)^# TYPE ([a-z0-9_]+)", metrics))
-                    .containsAll(asked.stream()
+            assertThat(findAll("(?m)^# TYPE ([a-z0-9_]+)", metrics))
+                    .containsAll(referenced.stream()
                             .map(name -> name.replaceFirst("_bucket$", "")) // histogram suffix
                             .toList());
         }

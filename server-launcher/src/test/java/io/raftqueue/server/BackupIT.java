@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,16 +32,16 @@ class BackupIT {
 
     private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
     private final Set<Long> taken = ConcurrentHashMap.newKeySet();
-    private volatile boolean over;
+    private volatile boolean stopped;
 
     private void send(NodeProcess node, int sender) {
         long due = System.nanoTime();
-        for (int i = 0; !over; i++) {
+        for (int i = 0; !stopped; i++) {
             String message = sender + "-" + i;
             try {
-                Answer answer = node.post(ORDERS + "/messages", message);
-                if (answer.status() == 201) {
-                    acknowledged.put(answer.json().path("id").asLong(), message);
+                Response response = node.post(ORDERS + "/messages", message);
+                if (response.status() == 201) {
+                    acknowledged.put(response.json().path("id").asLong(), message);
                 }
                 due += TimeUnit.SECONDS.toNanos(SENDERS) / PER_SECOND;
                 TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
@@ -55,8 +55,8 @@ class BackupIT {
 
     private void take(NodeProcess node) {
         try {
-            while (!over) {
-                for (long id : received(node, 20).keySet()) {
+            while (!stopped) {
+                for (long id : receive(node, 20).keySet()) {
                     taken.add(id);
                 }
                 TimeUnit.MILLISECONDS.sleep(50);
@@ -66,18 +66,18 @@ class BackupIT {
         }
     }
 
-    private static Map<Long, String> received(NodeProcess node, int max) throws IOException, InterruptedException {
+    private static Map<Long, String> receive(NodeProcess node, int max) throws IOException, InterruptedException {
         Map<Long, String> messages = new TreeMap<>();
-        Answer answer = node.post(ORDERS + "/receive?max=" + max, "");
-        for (JsonNode message : answer.json().path("messages")) {
+        Response response = node.post(ORDERS + "/receive?max=" + max, "");
+        for (JsonNode message : response.json().path("messages")) {
             messages.put(message.path("id").asLong(), message.path("payload").asText());
         }
         return messages;
     }
 
     @Test
-    void whatWasAcknowledgedBeforeItBeganIsThereInOrder() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void restoresMessagesAcknowledgedBeforeBackupInOrder() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         List<Thread> clients = new ArrayList<>();
         for (int i = 0; i < SENDERS; i++) {
             int sender = i;
@@ -85,14 +85,14 @@ class BackupIT {
         }
         clients.add(new Thread(() -> take(cluster.node(1))));
         clients.forEach(Thread::start);
-        await().atMost(NodeProcess.SOON).until(() -> acknowledged.size() > 3_000);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > 3_000);
 
         Map<Long, String> before = Map.copyOf(acknowledged);
         NodeProcess backup = processes.start("backup shop.backup --server=" + cluster.httpAddress(2));
         assertThat(backup.awaitExit()).as("%s", backup).isZero();
         int during = acknowledged.size();
-        await().atMost(NodeProcess.SOON).until(() -> acknowledged.size() > during + 500);
-        over = true;
+        await().atMost(NodeProcess.TIMEOUT).until(() -> acknowledged.size() > during + 500);
+        stopped = true;
         for (Thread client : clients) {
             client.join();
         }
@@ -104,16 +104,16 @@ class BackupIT {
                 "-id=new01 -dir=restored -haddr=localhost:" + processes.freePort() + " -members=" + members);
         NodeProcess second = processes.start(
                 "-id=new02 -dir=second -haddr=localhost:" + processes.freePort() + " -members=" + members);
-        await().atMost(NodeProcess.SOON).until(() -> SeedCluster.voters(second) == 2);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(second) == 2);
         long sentLater =
                 first.post(ORDERS + "/messages", "later").json().path("id").asLong();
 
         NavigableMap<Long, String> restored = new TreeMap<>();
-        for (Map<Long, String> some = received(second, 100); !some.isEmpty(); some = received(second, 100)) {
+        for (Map<Long, String> batch = receive(second, 100); !batch.isEmpty(); batch = receive(second, 100)) {
             assertThat(restored.isEmpty()
-                            || restored.lastKey() < some.keySet().iterator().next())
+                            || restored.lastKey() < batch.keySet().iterator().next())
                     .isTrue();
-            restored.putAll(some);
+            restored.putAll(batch);
         }
         assertThat(restored.remove(sentLater)).isEqualTo("later");
         assertThat(sentLater).isGreaterThan(acknowledged.lastKey() + 1_000_000);

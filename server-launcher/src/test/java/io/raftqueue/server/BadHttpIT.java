@@ -35,7 +35,7 @@ class BadHttpIT {
     record Outcome(String status, String text) {}
 
     @Test
-    void everyRowIsAnsweredWithItsStatusAndSaysWhy() throws Exception {
+    void everyRowGetsItsStatusAndExplanation() throws Exception {
         int http = processes.freePort();
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
@@ -65,7 +65,7 @@ class BadHttpIT {
         assertThat(sent.messageId()).contains("1");
         assertThat(node.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
         assertThat(node.out()).hasSize(2);
-        assertThat(node.complaints()).isEmpty();
+        assertThat(node.warnings()).isEmpty();
     }
 
     private static Outcome send(int port, Row row, String free) throws IOException {
@@ -94,14 +94,14 @@ class BadHttpIT {
             socket.connect(new InetSocketAddress("localhost", port));
             socket.setSoTimeout(30_000);
             socket.getOutputStream().write(request);
-            var answer = new ByteArrayOutputStream();
+            var response = new ByteArrayOutputStream();
             InputStream in = socket.getInputStream();
             int b = in.read();
             while (b >= 0) {
-                answer.write(b);
-                b = isWhole(answer.toByteArray(), headOnly) ? -1 : in.read();
+                response.write(b);
+                b = isComplete(response.toByteArray(), headOnly) ? -1 : in.read();
             }
-            String text = answer.toString(StandardCharsets.UTF_8);
+            String text = response.toString(StandardCharsets.UTF_8);
             return text.startsWith("HTTP/1.1 ")
                     ? new Outcome(text.substring(9, 12), text)
                     : new Outcome("closed", text);
@@ -111,14 +111,14 @@ class BadHttpIT {
         }
     }
 
-    private static boolean isWhole(byte[] answer, boolean headOnly) {
-        String text = new String(answer, StandardCharsets.ISO_8859_1);
+    private static boolean isComplete(byte[] response, boolean headOnly) {
+        String text = new String(response, StandardCharsets.ISO_8859_1);
         int head = text.indexOf("\r\n\r\n");
         if (head < 0 || headOnly) {
             return head >= 0;
         }
         Matcher length = LENGTH.matcher(text.substring(0, head));
-        return answer.length - head - 4 >= (length.find() ? Integer.parseInt(length.group(1)) : 0);
+        return response.length - head - 4 >= (length.find() ? Integer.parseInt(length.group(1)) : 0);
     }
 
     private static byte[] bytes(String cell) {

@@ -35,23 +35,24 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the output of {@code queue certs}, and that other programs accept the files it writes. */
 class CertsCommandTest {
     @TempDir
-    Path folder;
+    Path directory;
 
-    private record Ended(int exitCode, String out, String err) {}
+    private record CommandResult(int exitCode, String out, String err) {}
 
-    private Ended certs(String... arguments) {
+    private CommandResult certs(String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         int exitCode = Main.commandLine(Map.of())
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
-                .execute(Stream.concat(Stream.of("certs", "-dir=" + folder.resolve("certs")), Arrays.stream(arguments))
+                .execute(Stream.concat(
+                                Stream.of("certs", "-dir=" + directory.resolve("certs")), Arrays.stream(arguments))
                         .toArray(String[]::new));
-        return new Ended(exitCode, out.toString(), err.toString());
+        return new CommandResult(exitCode, out.toString(), err.toString());
     }
 
     private Path file(String name) {
-        return folder.resolve("certs").resolve(name);
+        return directory.resolve("certs").resolve(name);
     }
 
     private X509Certificate certificate(String name) throws Exception {
@@ -68,14 +69,14 @@ class CertsCommandTest {
         Files.writeString(file("ca.pem"), encrypted + Files.readString(file("ca.pem")));
         Files.writeString(file("other.pem"), encrypted + "-----BEGIN CERTIFICATE-----\nAAAA");
 
-        Ended ended = certs("-cluster=shop", "node02=host2");
+        CommandResult result = certs("-cluster=shop", "node02=host2");
 
-        assertThat(ended.exitCode()).as(ended.err()).isZero();
+        assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(file("node02.pem")).exists();
     }
 
     private static boolean hasOpenssl() {
-        return Stream.of(System.getenv("PATH").split(":")).anyMatch(each -> Files.exists(Path.of(each, "openssl")));
+        return Stream.of(System.getenv("PATH").split(":")).anyMatch(entry -> Files.exists(Path.of(entry, "openssl")));
     }
 
     private String openssl(String... arguments) throws IOException, InterruptedException {
@@ -150,7 +151,7 @@ class CertsCommandTest {
 
     /** Issues a certificate with the openssl commands from the manual instead of {@code queue certs}. */
     @Test
-    void opensslMakesNodesAsThePageSays() throws Exception {
+    void documentedOpensslCommandsIssueNodeCertificate() throws Exception {
         Prerequisites.require(hasOpenssl(), "openssl");
         certs("-cluster=shop", "node01=host1");
         String lines = Page.of("server-launcher/docs/security.md").blocks().stream()
@@ -160,7 +161,7 @@ class CertsCommandTest {
                 .orElseThrow();
 
         Process shell = new ProcessBuilder("sh", "-e", "-c", lines)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
         String printed = new String(shell.getInputStream().readAllBytes());
@@ -168,23 +169,23 @@ class CertsCommandTest {
         assertThat(shell.waitFor()).as(printed).isZero();
         try (RaftNode node = RaftNode.builder()
                 .id("node04")
-                .directory(folder.resolve("data"))
+                .directory(directory.resolve("data"))
                 .raftAddress("localhost:" + FreePorts.one())
                 .bootstrap()
-                .tls(Tls.pem(folder.resolve("node04.pem")))
+                .tls(Tls.pem(directory.resolve("node04.pem")))
                 .start()) {
-            node.awaitReady(NodeProcess.SOON);
+            node.awaitReady(NodeProcess.TIMEOUT);
         }
     }
 
     @Test
-    void theSameLineAgainKeepsTheCaAndSaysThatItRenews() throws Exception {
-        Ended first = certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal");
+    void rerunKeepsTheCaAndReportsRenewal() throws Exception {
+        CommandResult first = certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal");
         String ca = Files.readString(file("ca.pem"));
         String key = Files.readString(file("ca.key"));
         X509Certificate before = certificate("node01.pem");
 
-        Ended second = certs("-cluster=shop", "node01=queue1.internal");
+        CommandResult second = certs("-cluster=shop", "node01=queue1.internal");
 
         assertThat(first.out()).contains("node01.pem  new, until ").doesNotContain("renewed");
         assertThat(second.out()).contains("node01.pem  renewed, until ").doesNotContain("queue -id=");
@@ -195,7 +196,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void saysTheNextLinesWithTheNamesThatWereGiven() {
+    void printsNextCommandsWithTheGivenNames() {
         String dir = file("").toString();
         assertThat(certs("-cluster=shop", "node01=queue1.internal", "node02=queue2.internal")
                         .out())
@@ -212,7 +213,7 @@ class CertsCommandTest {
 
     /** The single-machine cluster from the README. */
     @Test
-    void nodesOnOneMachineGetPortsOfTheirOwn() {
+    void nodesOnOneMachineGetDistinctPorts() {
         assertThat(certs("-cluster=shop", "node01=localhost", "node02=localhost")
                         .out())
                 .contains(
@@ -220,7 +221,7 @@ class CertsCommandTest {
     }
 
     @Test
-    void takesTheValueOfMembers() throws Exception {
+    void acceptsTheMembersFlagFormat() throws Exception {
         assertThat(certs("-cluster", "shop", "node01=queue1.internal:3001,node02=[2001:db8::1]:3001")
                         .exitCode())
                 .isZero();
@@ -244,24 +245,24 @@ class CertsCommandTest {
                 "-cluster=shop node01=10.0.0.300 | '10.0.0.300' is not a valid host name",
                 "-cluster=shop node01= | '' is not a valid host name",
             })
-    void refusesWhatItCannotRead(String line, String why) {
-        Ended ended = certs(line.split(" "));
+    void rejectsInvalidArguments(String line, String expectedError) {
+        CommandResult result = certs(line.split(" "));
 
-        assertThat(ended.err()).contains(why);
-        assertThat(ended.exitCode()).isEqualTo(CommandFailure.USAGE);
+        assertThat(result.err()).contains(expectedError);
+        assertThat(result.exitCode()).isEqualTo(CommandFailure.USAGE);
         assertThat(file("ca.pem")).doesNotExist();
     }
 
     @Test
-    void neverMakesAnotherCaInThePlaceOfOneWhoseKeyIsElsewhere() throws Exception {
+    void neverReplacesCaWhoseKeyIsMissing() throws Exception {
         certs("-cluster=shop", "node01=queue1.internal");
         String ca = Files.readString(file("ca.pem"));
         Files.delete(file("ca.key"));
 
-        Ended ended = certs("-cluster=shop", "node01=queue1.internal");
+        CommandResult result = certs("-cluster=shop", "node01=queue1.internal");
 
-        assertThat(ended.exitCode()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(ended.err()).contains("its key", "restore it");
+        assertThat(result.exitCode()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(result.err()).contains("its key", "restore it");
         assertThat(Files.readString(file("ca.pem"))).isEqualTo(ca);
         assertThat(file("ca.key")).doesNotExist();
     }
@@ -271,10 +272,10 @@ class CertsCommandTest {
         certs("-cluster=shop", "node01=queue1.internal");
         String before = Files.readString(file("node01.pem"));
 
-        Ended ended = certs("-cluster=test", "node01=queue1.internal");
+        CommandResult result = certs("-cluster=test", "node01=queue1.internal");
 
-        assertThat(ended.exitCode()).isEqualTo(CommandFailure.RUNTIME);
-        assertThat(ended.err()).contains("does not belong to node01 in cluster test: use another -dir");
+        assertThat(result.exitCode()).isEqualTo(CommandFailure.RUNTIME);
+        assertThat(result.err()).contains("does not belong to node01 in cluster test: use another -dir");
         assertThat(Files.readString(file("node01.pem"))).isEqualTo(before);
     }
 }

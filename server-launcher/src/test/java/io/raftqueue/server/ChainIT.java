@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.server.chaos.HttpConnection;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,7 +31,7 @@ class ChainIT {
     private static final int KILLS = Integer.getInteger("chain.kills", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final int WORKERS = 12;
-    private static final int PATIENCE_MILLIS = 15_000;
+    private static final int TIMEOUT_MILLIS = 15_000;
     private static final List<String> CHAIN = List.of("orders", "invoices", "done");
     private static final Pattern MESSAGE = Pattern.compile("\"payload\":([0-9]+),\"receipt\":\"([^\"]+)\"");
     private static final Pattern PAYLOAD = Pattern.compile("\"payload\":([0-9]+)");
@@ -41,13 +41,13 @@ class ChainIT {
 
     private final CountDownLatch stop = new CountDownLatch(1);
     private final AtomicInteger crashes = new AtomicInteger();
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
 
     @Test
-    void whatGoesInComesOutOnce() throws Exception {
-        cluster = new SeedCluster(processes).startAll();
+    void everyOrderArrivesExactlyOnce() throws Exception {
+        cluster = new ThreeNodeCluster(processes).startAll();
         for (String queue : CHAIN) {
-            anywhere(0, "PUT", "/queues/" + queue, "{\"lease\":\"2s\",\"maxDeliveries\":0}");
+            requestWithFailover(0, "PUT", "/queues/" + queue, "{\"lease\":\"2s\",\"maxDeliveries\":0}");
         }
         List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < WORKERS; i++) {
@@ -65,10 +65,10 @@ class ChainIT {
                 cluster.node(victim).kill();
                 stop.await(random.nextInt(500), TimeUnit.MILLISECONDS);
                 cluster.start(victim);
-                cluster.awaitComplete();
+                cluster.awaitFormed();
             }
         }
-        while (!anywhere(0, "GET", "/queues/done", "").body().contains("\"depth\":" + ORDERS + ",")) {
+        while (!requestWithFailover(0, "GET", "/queues/done", "").body().contains("\"depth\":" + ORDERS + ",")) {
             assertThat(workers).as("seed %d", SEED).allMatch(Thread::isAlive);
             stop.await(200, TimeUnit.MILLISECONDS);
         }
@@ -80,7 +80,7 @@ class ChainIT {
         System.out.printf(
                 "%d orders through %d queues, %d worker crashes, %d node kills%n",
                 ORDERS, CHAIN.size(), crashes.get(), KILLS);
-        assertThat(drained())
+        assertThat(drain())
                 .as("seed %d", SEED)
                 .containsExactlyInAnyOrderElementsOf(
                         IntStream.range(0, ORDERS).boxed().toList());
@@ -95,7 +95,7 @@ class ChainIT {
                 batch.append(order == first ? "" : ",")
                         .append("{\"payload\":%d,\"key\":\"%d\"}".formatted(order, order));
             }
-            anywhere(
+            requestWithFailover(
                     201,
                     "POST",
                     "/queues/orders/messages:batch",
@@ -106,7 +106,7 @@ class ChainIT {
     private void work(Random random, String from, String to) {
         try {
             while (stop.getCount() > 0) {
-                Answer leased = once(random.nextInt(3), "POST", "/queues/" + from + "/lease?wait=1s", "");
+                Response leased = tryRequest(random.nextInt(3), "POST", "/queues/" + from + "/lease?wait=1s", "");
                 Matcher message = leased == null || leased.status() != 200 ? null : MESSAGE.matcher(leased.body());
                 if (message == null || !message.find()) {
                     stop.await(10, TimeUnit.MILLISECONDS);
@@ -114,7 +114,8 @@ class ChainIT {
                     crashes.incrementAndGet(); // simulated crash: neither ack nor nack
                 } else {
                     String sends = "{\"sends\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(to, message.group(1));
-                    anywhere(0, "POST", "/queues/" + from + "/deliveries/" + message.group(2) + "/ack", sends);
+                    requestWithFailover(
+                            0, "POST", "/queues/" + from + "/deliveries/" + message.group(2) + "/ack", sends);
                 }
             }
         } catch (InterruptedException e) {
@@ -123,38 +124,39 @@ class ChainIT {
     }
 
     /** Tries the nodes in turn until one responds with a definite outcome. */
-    private Answer anywhere(int expected, String method, String path, String body) throws InterruptedException {
+    private Response requestWithFailover(int expected, String method, String path, String body)
+            throws InterruptedException {
         for (int node = 0; ; node = (node + 1) % 3) {
-            Answer answer = once(node, method, path, body);
-            boolean unsure = answer == null || answer.status() >= 500 || answer.status() == 429;
-            if (!unsure) {
-                assertThat(expected == 0 || answer.status() == expected)
-                        .as("%s", answer)
+            Response response = tryRequest(node, method, path, body);
+            boolean retryable = response == null || response.status() >= 500 || response.status() == 429;
+            if (!retryable) {
+                assertThat(expected == 0 || response.status() == expected)
+                        .as("%s", response)
                         .isTrue();
-                return answer;
+                return response;
             }
             stop.await(20, TimeUnit.MILLISECONDS);
         }
     }
 
     /** Returns null if there was no response. */
-    private Answer once(int node, String method, String path, String body) {
+    private Response tryRequest(int node, String method, String path, String body) {
         try (HttpConnection connection = new HttpConnection(cluster.httpAddress(node))) {
-            return connection.exchange(method, path, body, PATIENCE_MILLIS);
+            return connection.exchange(method, path, body, TIMEOUT_MILLIS);
         } catch (IOException killed) {
             return null;
         }
     }
 
-    private List<Integer> drained() throws InterruptedException {
+    private List<Integer> drain() throws InterruptedException {
         List<Integer> orders = new ArrayList<>();
-        Answer answer = anywhere(0, "POST", "/queues/done/receive?max=100", "");
-        while (answer.status() == 200) {
-            Matcher payload = PAYLOAD.matcher(answer.body());
+        Response response = requestWithFailover(0, "POST", "/queues/done/receive?max=100", "");
+        while (response.status() == 200) {
+            Matcher payload = PAYLOAD.matcher(response.body());
             while (payload.find()) {
                 orders.add(Integer.parseInt(payload.group(1)));
             }
-            answer = anywhere(0, "POST", "/queues/done/receive?max=100", "");
+            response = requestWithFailover(0, "POST", "/queues/done/receive?max=100", "");
         }
         Collections.sort(orders);
         return orders;

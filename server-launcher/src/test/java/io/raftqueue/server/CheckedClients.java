@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
 import java.io.Closeable;
 import java.io.IOException;
@@ -30,20 +30,20 @@ final class CheckedClients implements Closeable {
     private static final Set<Integer> NOT_APPLIED = Set.of(429, 503, 507);
     private static final long TAKE_PERIOD_MILLIS = 50;
 
-    private final SeedCluster cluster;
+    private final ThreeNodeCluster cluster;
     private final FifoChecker history = new FifoChecker();
     private final CountDownLatch stop = new CountDownLatch(1);
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicLong numbers = new AtomicLong();
-    private final Map<Integer, Integer> answers = new TreeMap<>();
+    private final Map<Integer, Integer> statusCounts = new TreeMap<>();
     private final Deque<Long> lastAcknowledged = new ArrayDeque<>();
     /** A take times out after 2 s. */
-    private final CutOffTakes cutOff = new CutOffTakes(Duration.ofSeconds(5));
+    private final InterruptedTakes interruptedTakes = new InterruptedTakes(Duration.ofSeconds(5));
 
     private long acknowledged;
     private long taken;
 
-    private CheckedClients(SeedCluster cluster) {
+    private CheckedClients(ThreeNodeCluster cluster) {
         this.cluster = cluster;
     }
 
@@ -53,7 +53,7 @@ final class CheckedClients implements Closeable {
      * @param perNode the number of senders on each node
      * @param periodMillis the pause between two sends of one sender
      */
-    static CheckedClients start(SeedCluster cluster, int perNode, long periodMillis) {
+    static CheckedClients start(ThreeNodeCluster cluster, int perNode, long periodMillis) {
         var clients = new CheckedClients(cluster);
         for (int i = 0; i < 3 * perNode; i++) {
             int node = i % 3;
@@ -90,7 +90,7 @@ final class CheckedClients implements Closeable {
         int status;
         try {
             status = cluster.node(node)
-                    .post("/send?" + DEADLINE, SeedCluster.comment(Long.toString(number)))
+                    .post("/send?" + DEADLINE, ThreeNodeCluster.comment(Long.toString(number)))
                     .status();
         } catch (ConnectException e) {
             return; // the request was never sent
@@ -99,10 +99,10 @@ final class CheckedClients implements Closeable {
         }
         long returned = System.nanoTime();
         synchronized (this) {
-            answers.merge(status, 1, Integer::sum);
+            statusCounts.merge(status, 1, Integer::sum);
             if (status == 201) {
                 acknowledged++;
-                cutOff.sent(number, called, returned);
+                interruptedTakes.recordSent(number, called, returned);
                 lastAcknowledged.addLast(returned);
                 history.sent(number, called, returned);
             } else if (!NOT_APPLIED.contains(status)) {
@@ -113,38 +113,38 @@ final class CheckedClients implements Closeable {
 
     private void take(int node) throws InterruptedException {
         long called = System.nanoTime();
-        Answer answer;
+        Response response;
         try {
-            answer = cluster.node(node).post("/queues/default/receive?" + DEADLINE, "");
+            response = cluster.node(node).post("/queues/default/receive?" + DEADLINE, "");
         } catch (ConnectException e) {
             return;
         } catch (IOException e) {
-            unknownTake(called);
+            recordUnknownTake(called);
             return;
         }
         long returned = System.nanoTime();
-        switch (answer.status()) {
-            case 200 -> taken(answer, called, returned);
+        switch (response.status()) {
+            case 200 -> recordTaken(response, called, returned);
             case 204 -> {
                 synchronized (this) {
                     history.foundEmpty(called, returned);
                 }
             }
             case 404, 429, 503, 507 -> {}
-            default -> unknownTake(called);
+            default -> recordUnknownTake(called);
         }
     }
 
-    private synchronized void taken(Answer answer, long called, long returned) {
-        for (JsonNode message : answer.json().path("messages")) {
+    private synchronized void recordTaken(Response response, long called, long returned) {
+        for (JsonNode message : response.json().path("messages")) {
             long number = message.path("payload").path("content").asLong();
             taken++;
-            cutOff.taken(number, called, returned);
+            interruptedTakes.recordTaken(number, called, returned);
         }
     }
 
-    private synchronized void unknownTake(long called) {
-        cutOff.cutOff(called);
+    private synchronized void recordUnknownTake(long called) {
+        interruptedTakes.recordInterrupted(called);
         history.maybeTaken();
     }
 
@@ -162,8 +162,8 @@ final class CheckedClients implements Closeable {
     }
 
     /** Returns the number of send responses by status; status 0 means no response. */
-    synchronized Map<Integer, Integer> answers() {
-        return new TreeMap<>(answers);
+    synchronized Map<Integer, Integer> statusCounts() {
+        return new TreeMap<>(statusCounts);
     }
 
     void stop() throws InterruptedException {
@@ -174,11 +174,11 @@ final class CheckedClients implements Closeable {
     }
 
     /** Stops the clients, drains the queue and returns the violations found in the history. */
-    List<String> verdictsAfterDraining(int node) throws IOException, InterruptedException {
+    List<String> drainAndCheck(int node) throws IOException, InterruptedException {
         stop();
         drain(node);
         synchronized (this) {
-            return cutOff.verdicts(history);
+            return interruptedTakes.violations(history);
         }
     }
 
@@ -186,17 +186,17 @@ final class CheckedClients implements Closeable {
     void drain(int node) throws IOException, InterruptedException {
         while (true) {
             long called = System.nanoTime();
-            Answer answer = cluster.node(node).post("/queues/default/receive?max=100", "");
-            if (answer.status() == 204) {
+            Response response = cluster.node(node).post("/queues/default/receive?max=100", "");
+            if (response.status() == 204) {
                 synchronized (this) {
                     history.foundEmpty(called, System.nanoTime());
                 }
                 return;
             }
-            if (answer.status() != 200) {
-                throw new IOException("while draining: " + answer);
+            if (response.status() != 200) {
+                throw new IOException("while draining: " + response);
             }
-            taken(answer, called, System.nanoTime());
+            recordTaken(response, called, System.nanoTime());
         }
     }
 
@@ -208,13 +208,13 @@ final class CheckedClients implements Closeable {
     }
 
     /** Describes whether the interrupted takes account for the messages missing after draining. */
-    synchronized String account() {
-        return cutOff.toString();
+    synchronized String describeMissing() {
+        return interruptedTakes.toString();
     }
 
     @Override
     public synchronized String toString() {
         return "%d sends acknowledged, %d taken, %d outstanding, %d takes with unknown outcome, send statuses %s"
-                .formatted(acknowledged, taken, cutOff.missing(), cutOff.count(), answers);
+                .formatted(acknowledged, taken, interruptedTakes.missing(), interruptedTakes.count(), statusCounts);
     }
 }

@@ -33,7 +33,7 @@ class DamagedDirectoryIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     /** Number of rejected directories that are also tested with the jar. Small, because each needs a new JVM. */
-    private static final int BY_THE_JAR = 3;
+    private static final int JAR_RUNS = 3;
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -50,45 +50,45 @@ class DamagedDirectoryIT {
     }
 
     @Test
-    void isNeverServed() throws Exception {
-        Path whole = stoppedNode();
-        assertThat(served(copy(whole, "undamaged"))).isEqualTo(sent);
-        int refused = 0;
+    void corruptDataIsNeverServed() throws Exception {
+        Path intact = stoppedNode();
+        assertThat(startAndDrain(copy(intact, "undamaged"))).isEqualTo(sent);
+        int rejected = 0;
         int harmless = 0;
         for (int i = 0; i < DAMAGES; i++) {
             Damage damage = Damage.values()[i % Damage.values().length];
-            Path copy = copy(whole, "damaged");
-            String story = "damage %d, seed %d: %s".formatted(i, SEED, damage(copy, damage));
+            Path copy = copy(intact, "damaged");
+            String scenario = "damage %d, seed %d: %s".formatted(i, SEED, damage(copy, damage));
             LogInspector.Report report =
-                    assertTimeoutPreemptively(LIMIT, () -> LogInspector.of(copy).verify(), story);
-            Path forTheJar = !report.whole() && refused < BY_THE_JAR ? copy(copy, "for-the-jar") : null;
+                    assertTimeoutPreemptively(LIMIT, () -> LogInspector.of(copy).verify(), scenario);
+            Path forTheJar = !report.intact() && rejected < JAR_RUNS ? copy(copy, "for-the-jar") : null;
 
-            String refusal = assertTimeoutPreemptively(LIMIT, () -> serveOrRefuse(copy, story), story);
-            if (refusal.isEmpty()) {
+            String rejection = assertTimeoutPreemptively(LIMIT, () -> serveOrReject(copy, scenario), scenario);
+            if (rejection.isEmpty()) {
                 harmless++;
             } else {
-                refused++;
-                assertThat(refusal).as(story).contains(copy.toString());
-                assertThat(report.whole())
-                        .as("verify detects it too: %s: %s", story, refusal)
+                rejected++;
+                assertThat(rejection).as(scenario).contains(copy.toString());
+                assertThat(report.intact())
+                        .as("verify detects it too: %s: %s", scenario, rejection)
                         .isFalse();
                 assertThat(report.lines())
-                        .as(story)
+                        .as(scenario)
                         .last()
                         .asString()
                         .startsWith("DAMAGED: ")
                         .contains(copy.toString());
             }
             if (forTheJar != null) {
-                theJarRefuses(forTheJar, story);
+                assertJarRejects(forTheJar, scenario);
                 Processes.delete(forTheJar);
             }
             Processes.delete(copy);
         }
         System.out.printf(
                 "%d corruptions: %d rejected with file and offset, %d without effect on the served " + "messages%n",
-                DAMAGES, refused, harmless);
-        assertThat(refused).isGreaterThan(DAMAGES / 3);
+                DAMAGES, rejected, harmless);
+        assertThat(rejected).isGreaterThan(DAMAGES / 3);
     }
 
     /** Uses the jar to write a directory with several segments, a snapshot, and both taken and waiting messages. */
@@ -132,7 +132,7 @@ class DamagedDirectoryIT {
             }
             return damage + " " + file.getFileName() + " and " + other.getFileName();
         }
-        long used = used(file);
+        long used = usedLength(file);
         long at = (long) (random.nextDouble() * used);
         try (var bytes = new RandomAccessFile(file.toFile(), "rw")) {
             switch (damage) {
@@ -162,7 +162,7 @@ class DamagedDirectoryIT {
         try (Stream<Path> all = Files.list(directory)) {
             List<Path> used = new ArrayList<>();
             for (Path file : all.sorted().toList()) {
-                if (used(file) > 0 && !file.endsWith("LOCK")) {
+                if (usedLength(file) > 0 && !file.endsWith("LOCK")) {
                     used.add(file);
                 }
             }
@@ -171,7 +171,7 @@ class DamagedDirectoryIT {
     }
 
     /** Returns the length up to the last non-zero byte. */
-    private static long used(Path file) throws IOException {
+    private static long usedLength(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         int used = bytes.length;
         while (used > 0 && bytes[used - 1] == 0) {
@@ -184,20 +184,20 @@ class DamagedDirectoryIT {
      * Returns an empty string if all messages were served intact, otherwise the error messages of the rejection. Any
      * other outcome fails the test.
      */
-    private String serveOrRefuse(Path directory, String story) throws Exception {
+    private String serveOrReject(Path directory, String scenario) throws Exception {
         try {
-            assertThat(served(directory)).as(story).isEqualTo(sent);
+            assertThat(startAndDrain(directory)).as(scenario).isEqualTo(sent);
             return "";
-        } catch (RuntimeException refused) {
-            var words = new StringBuilder();
-            for (Throwable t = refused; t != null; t = t.getCause()) {
-                words.append(t).append('\n');
+        } catch (RuntimeException rejected) {
+            var messages = new StringBuilder();
+            for (Throwable t = rejected; t != null; t = t.getCause()) {
+                messages.append(t).append('\n');
             }
-            return words.toString();
+            return messages.toString();
         }
     }
 
-    private List<String> served(Path directory) {
+    private List<String> startAndDrain(Path directory) {
         var all = new ArrayList<String>();
         try (RaftNode node = RaftNode.builder()
                 .id("node01")
@@ -215,16 +215,16 @@ class DamagedDirectoryIT {
         return all;
     }
 
-    private void theJarRefuses(Path directory, String story) throws Exception {
+    private void assertJarRejects(Path directory, String scenario) throws Exception {
         NodeProcess verify = processes.start("log verify " + directory);
-        assertThat(verify.awaitExit(LIMIT)).as(story).isEqualTo(1);
+        assertThat(verify.awaitExit(LIMIT)).as(scenario).isEqualTo(1);
         assertThat(verify.out())
-                .as(story)
+                .as(scenario)
                 .anyMatch(line -> line.startsWith("DAMAGED: ") && line.contains(directory.toString()));
 
         NodeProcess node = processes.start("-leader -id=node01 -dir=%s -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(directory, processes.freePort(), processes.freePort()));
-        assertThat(node.awaitExit(LIMIT)).as(story).isEqualTo(1);
-        assertThat(node.err()).as(story).anyMatch(line -> line.contains(directory.toString()));
+        assertThat(node.awaitExit(LIMIT)).as(scenario).isEqualTo(1);
+        assertThat(node.err()).as(scenario).anyMatch(line -> line.contains(directory.toString()));
     }
 }

@@ -17,20 +17,20 @@ class DemoIT {
     }
 
     @Test
-    void onceChecksTheAnswersAndLeavesNothing() throws Exception {
+    void onceVerifiesResponsesAndCleansUp() throws Exception {
         NodeProcess demo = processes.start("demo --once");
 
         assertThat(demo.awaitExit()).isZero();
 
         assertThat(demo.out()).contains("All responses were as expected.");
         assertThat(demo.out()).anyMatch(line -> line.matches(" *curl -X GET http://localhost:\\d+/recieve"));
-        assertThat(demo.complaints()).isEmpty();
+        assertThat(demo.warnings()).isEmpty();
         assertThat(Files.exists(directoryOf(demo))).isFalse();
     }
 
     @Test
     @Tag("slow")
-    void goesOnUntilCtrlC() throws Exception {
+    void runsUntilCtrlC() throws Exception {
         NodeProcess demo = processes.start("demo");
         demo.awaitLine("The nodes keep running until Ctrl-C.*");
         Path directory = directoryOf(demo);

@@ -23,7 +23,7 @@ class DistTest {
     }
 
     @Test
-    void theContainersHaveANetworkAndAUserWithANumber() throws Exception {
+    void containersHaveNetworkAndNumericUser() throws Exception {
         String dockerfile = file("Dockerfile");
         assertThat(dockerfile)
                 .containsSubsequence("docker network create queues", "docker run", "--network queues")
@@ -35,25 +35,25 @@ class DistTest {
      * Uses the variables as systemd and Docker pass them. The host names do not exist here, so nothing resolves them.
      */
     @Test
-    void whatIsShippedLetsInOnlyMembersAndClients() throws Exception {
+    void shippedConfigurationRequiresAuthentication() throws Exception {
         Map<String, String> unit = variables(file("raftqueue.env"), "(?m)^(RAFTQUEUE_[A-Z_]+)=(\\S+)$");
         Settings settings = Settings.of(new Flags(), unit);
-        assertThat(settings.protection().closesRaft()).isTrue();
+        assertThat(settings.protection().securesRaft()).isTrue();
         assertThat(settings.protection().access()).isEqualTo(Path.of("/etc/raftqueue/access.txt"));
         assertThat(Flags.unknown(unit)).isEmpty();
 
-        Map<String, String> image = variablesOfTheImage();
+        Map<String, String> image = imageVariables();
         assertThat(image).containsEntry("RAFTQUEUE_HADDR", ":3000").doesNotContainKey("RAFTQUEUE_INSECURE");
         image.put("RAFTQUEUE_ID", "node01");
         assertThatThrownBy(() -> Settings.of(new Flags(), image))
                 .hasMessageContaining("can be reached from other machines");
         image.putAll(variables(file("Dockerfile"), "-e (RAFTQUEUE_(?:TLS|ACCESS))=(\\S+)"));
-        assertThat(Settings.of(new Flags(), image).protection().closesRaft()).isTrue();
+        assertThat(Settings.of(new Flags(), image).protection().securesRaft()).isTrue();
     }
 
     /** Every command line they pass to the jar is valid, and every variable is one that it reads. */
     @Test
-    void backupsAreMadeByCommandsThatExist() throws Exception {
+    void backupJobsUseValidCommands() throws Exception {
         for (String name : List.of("raftqueue-backup.service", "backup-cronjob.yaml")) {
             String file = file(name);
             assertThat(file).containsPattern("\\bbackup\\b.*--keep=14");
@@ -71,12 +71,12 @@ class DistTest {
     }
 
     /** Returns the environment variables that the image sets for every container. */
-    static Map<String, String> variablesOfTheImage() throws IOException {
+    static Map<String, String> imageVariables() throws IOException {
         return variables(file("Dockerfile"), "(?m)^(?:ENV)? +(RAFTQUEUE_[A-Z_]+)=(\\S+)");
     }
 
     /** Returns the JVM flags that the image uses for every container. */
-    static List<String> flagsOfTheImage() throws IOException {
+    static List<String> imageJvmFlags() throws IOException {
         Matcher line = Pattern.compile("(?m)^ENTRYPOINT \\[\"java\", (.+), \"-jar\", \"/opt/queue.jar\"]$")
                 .matcher(file("Dockerfile"));
         assertThat(line.find()).isTrue();
@@ -88,7 +88,7 @@ class DistTest {
 
     /** The backup job connects to the StatefulSet's nodes and trusts their CA. */
     @Test
-    void theBackupsOnKubernetesAreThoseOfTheStatefulSet() throws Exception {
+    void backupCronJobTargetsTheStatefulSet() throws Exception {
         JsonNode pod = KubernetesFile.read("backup-cronjob.yaml")
                 .object("CronJob", "raftqueue-backup")
                 .at("/spec/jobTemplate/spec/template/spec");
@@ -115,7 +115,7 @@ class DistTest {
 
     /** The objects refer to each other by names and labels, which Kubernetes does not validate. */
     @Test
-    void thePartsOfTheStatefulSetFindEachOther() throws Exception {
+    void statefulSetReferencesAreConsistent() throws Exception {
         var file = KubernetesFile.read("statefulset.yaml");
         JsonNode set = file.object("StatefulSet", "raftqueue").path("spec");
         JsonNode labels = set.path("template").path("metadata").path("labels");

@@ -20,30 +20,30 @@ class FailedNodeIT {
 
     @Test
     @Tag("slow")
-    void aWriteErrorEndsTheNodeVisibly() throws Exception {
+    void writeErrorIsReportedBeforeExit() throws Exception {
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
                         .formatted(processes.freePort(), processes.freePort()));
         node.awaitLine("node01 is leader of cluster .*");
-        node.post("/send", SeedCluster.comment("stored"));
-        Prerequisites.require(everyWriteFails(node), "prlimit");
+        node.post("/send", ThreeNodeCluster.comment("stored"));
+        Prerequisites.require(failAllWrites(node), "prlimit");
 
-        long fails = System.nanoTime();
-        int status =
-                node.post("/send?timeout=2s", SeedCluster.comment("not stored")).status();
+        long failedAt = System.nanoTime();
+        int status = node.post("/send?timeout=2s", ThreeNodeCluster.comment("not stored"))
+                .status();
 
         assertThat(status).isIn(503, 504);
         await().untilAsserted(() -> assertThat(node.get("/readyz").status()).isEqualTo(503));
         assertThat(node.get("/livez").body()).isNotEmpty();
         assertThat(node.awaitExit()).isEqualTo(1);
-        assertThat(Duration.ofNanos(System.nanoTime() - fails))
+        assertThat(Duration.ofNanos(System.nanoTime() - failedAt))
                 .as("time for monitoring to see the failure")
                 .isGreaterThan(Duration.ofSeconds(9));
         assertThat(node.err()).anyMatch(line -> line.contains("node01 stopped: "));
     }
 
     /** Makes every write beyond the first byte of a file fail in this process. Returns whether that worked. */
-    private static boolean everyWriteFails(NodeProcess node) throws InterruptedException {
+    private static boolean failAllWrites(NodeProcess node) throws InterruptedException {
         try {
             return new ProcessBuilder("prlimit", "--fsize=1:1", "--pid=" + node.pid())
                             .start()

@@ -29,21 +29,21 @@ class FailoverIT {
      * Retries a send through this node, with a timeout per attempt, and returns the milliseconds until it is
      * acknowledged.
      */
-    private static long millisToAck(SeedCluster cluster, int node, String content) throws Exception {
-        long began = System.nanoTime();
+    private static long millisToAck(ThreeNodeCluster cluster, int node, String content) throws Exception {
+        long start = System.nanoTime();
         int status;
         do {
             status = cluster.node(node)
-                    .post("/send?timeout=5s", SeedCluster.comment(content))
+                    .post("/send?timeout=5s", ThreeNodeCluster.comment(content))
                     .status();
-        } while (status != 201 && System.nanoTime() - began < 60_000_000_000L);
+        } while (status != 201 && System.nanoTime() - start < 60_000_000_000L);
         assertThat(status).isEqualTo(201);
-        return (System.nanoTime() - began) / 1_000_000;
+        return (System.nanoTime() - start) / 1_000_000;
     }
 
     @Test
     void killedLeader() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+        var cluster = new ThreeNodeCluster(processes).startAll();
         var timings = new Timings();
 
         for (int i = 0; i < FAILOVERS; i++) {
@@ -56,7 +56,7 @@ class FailoverIT {
                     .as("start and failovers, lines: %s", cluster.node(other))
                     .isLessThanOrEqualTo(12 + 4 * i);
             cluster.start(leader);
-            cluster.awaitComplete();
+            cluster.awaitFormed();
         }
 
         System.out.println("kill -9 of the leader to the first acknowledged send: " + timings);
@@ -66,7 +66,7 @@ class FailoverIT {
 
     @Test
     void frozenLeader() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+        var cluster = new ThreeNodeCluster(processes).startAll();
         var timings = new Timings();
         List<String> sent = new ArrayList<>();
 
@@ -77,7 +77,7 @@ class FailoverIT {
             timings.add(millisToAck(cluster, (leader + 1 + i % 2) % 3, sent.get(i)));
             cluster.node(leader).thaw();
             await("the old leader becomes a follower")
-                    .atMost(NodeProcess.SOON)
+                    .atMost(NodeProcess.TIMEOUT)
                     .until(() -> cluster.node(leader).stat("state").equals("Follower"));
         }
 

@@ -28,25 +28,25 @@ class FaultyDiskIT {
     final Processes processes = new Processes();
 
     private final List<FaultyDisk> disks = new ArrayList<>();
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
     private CheckedClients clients;
 
     enum Error {
         WRITE(FaultyDisk::failWrites, Count.FAILED_WRITES),
         FSYNC(FaultyDisk::failFsync, Count.FAILED_FSYNCS);
 
-        private final Consumer<FaultyDisk> begin;
+        private final Consumer<FaultyDisk> inject;
         private final Count count;
 
-        Error(Consumer<FaultyDisk> begin, Count count) {
-            this.begin = begin;
+        Error(Consumer<FaultyDisk> inject, Count count) {
+            this.inject = inject;
             this.count = count;
         }
     }
 
     private void startCluster() throws Exception {
         Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
-        cluster = new SeedCluster(processes);
+        cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             FaultyDisk disk = FaultyDisk.below(cluster.directory(node), processes.directory());
             cluster.environment(node, disk.environment());
@@ -54,38 +54,38 @@ class FaultyDiskIT {
         }
         cluster.startAll();
         assertThat(disks).allSatisfy(disk -> assertThat(disk.processes()).isPositive());
-        clients = processes.own(CheckedClients.start(cluster, 2, 20));
+        clients = processes.register(CheckedClients.start(cluster, 2, 20));
         awaitSends(100);
     }
 
-    private void awaitSends(int more) {
+    private void awaitSends(int count) {
         long before = clients.acknowledged();
-        await("sends succeed").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + more);
+        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + count);
     }
 
-    private void endsAloneAndClearly(ToIntFunction<SeedCluster> whose, Error error) throws Exception {
+    private void assertOnlyFaultyNodeExits(ToIntFunction<ThreeNodeCluster> selectNode, Error error) throws Exception {
         startCluster();
-        int node = whose.applyAsInt(cluster);
+        int node = selectNode.applyAsInt(cluster);
         NodeProcess failing = cluster.node(node);
-        error.begin.accept(disks.get(node));
+        error.inject.accept(disks.get(node));
 
-        await("the node reports its failure").atMost(NodeProcess.SOON).untilAsserted(() -> {
+        await("the node reports its failure").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
             assertThat(failing.get("/readyz").status()).isEqualTo(503);
             assertThat(failing.get("/readyz").body()).contains("failed: ").contains("Input/output error");
         });
         awaitSends(100);
         assertThat(failing.awaitExit()).isEqualTo(1);
-        assertThat(failing.err()).anyMatch(line -> line.contains(SeedCluster.id(node) + " stopped: "));
+        assertThat(failing.err()).anyMatch(line -> line.contains(ThreeNodeCluster.id(node) + " stopped: "));
         assertThat(disks.get(node).count(error.count)).isPositive();
 
         disks.get(node).heal();
         cluster.start(node);
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         awaitSends(100);
-        assertThat(clients.verdictsAfterDraining(node))
+        assertThat(clients.drainAndCheck(node))
                 .as("%s, %s", clients, disks.get(node))
                 .isEmpty();
-        System.out.println(error + " on " + SeedCluster.id(node) + ": " + clients);
+        System.out.println(error + " on " + ThreeNodeCluster.id(node) + ": " + clients);
     }
 
     static List<Error> errorsOfAFollower() {
@@ -98,14 +98,14 @@ class FaultyDiskIT {
 
     @ParameterizedTest
     @MethodSource("errorsOfAFollower")
-    void aFollowerWithErrorsEndsAloneAndClearly(Error error) throws Exception {
-        endsAloneAndClearly(cluster -> (cluster.leader() + 1) % 3, error);
+    void followerWithDiskErrorsExitsWithClearMessage(Error error) throws Exception {
+        assertOnlyFaultyNodeExits(cluster -> (cluster.leader() + 1) % 3, error);
     }
 
     @ParameterizedTest
     @MethodSource("errorsOfALeader")
-    void aLeaderWithErrorsEndsAloneAndClearly(Error error) throws Exception {
-        endsAloneAndClearly(SeedCluster::leader, error);
+    void leaderWithDiskErrorsExitsWithClearMessage(Error error) throws Exception {
+        assertOnlyFaultyNodeExits(ThreeNodeCluster::leader, error);
     }
 
     @Test
@@ -129,9 +129,9 @@ class FaultyDiskIT {
         for (int node = 0; node < 3; node++) {
             cluster.start(node);
         }
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         awaitSends(100);
-        assertThat(clients.verdictsAfterDraining(1)).as("%s", clients).isEmpty();
+        assertThat(clients.drainAndCheck(1)).as("%s", clients).isEmpty();
         System.out.println("short writes, killed, restarted: " + clients);
         assertThat(disks)
                 .allSatisfy(disk -> assertThat(disk.count(Count.SHORTENED_WRITES))

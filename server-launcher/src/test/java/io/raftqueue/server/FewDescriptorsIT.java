@@ -25,16 +25,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("machine")
 class FewDescriptorsIT {
     private static final int DESCRIPTORS = 1_024;
-    private static final int SILENT = 2_500;
+    private static final int IDLE_CONNECTIONS = 2_500;
 
     /** A quarter is reserved for the log and the other members, however many clients connect. */
-    private static final int MOST = DESCRIPTORS * 3 / 4;
+    private static final int MAX_OPEN = DESCRIPTORS * 3 / 4;
 
     @RegisterExtension
     final Processes processes = new Processes();
 
     @Test
-    void aBurstOfSilentConnectionsLeavesEnoughForTheLog() throws Exception {
+    void burstOfIdleConnectionsLeavesDescriptorsForTheLog() throws Exception {
         assumeTrue(Files.exists(Path.of("/proc/self/fd")), "only Linux lists open descriptors");
         int http = processes.freePort();
         var fewDescriptors = new Launch(
@@ -48,50 +48,50 @@ class FewDescriptorsIT {
                         .formatted(processes.freePort(), http),
                 fewDescriptors);
         node.awaitLine("node01 is leader of .*");
-        node.post("/send", SeedCluster.comment("before"));
-        var over = new AtomicBoolean();
-        var most = new ArrayList<Long>();
-        var counting = new Thread(() -> count(Path.of("/proc", Long.toString(node.pid()), "fd"), over, most));
+        node.post("/send", ThreeNodeCluster.comment("before"));
+        var stopped = new AtomicBoolean();
+        var peak = new ArrayList<Long>();
+        var counting = new Thread(() -> count(Path.of("/proc", Long.toString(node.pid()), "fd"), stopped, peak));
         counting.start();
 
-        long began = System.nanoTime();
-        List<SocketChannel> silent = new ArrayList<>();
+        long start = System.nanoTime();
+        List<SocketChannel> idle = new ArrayList<>();
         try {
-            for (int i = 0; i < SILENT; i++) {
+            for (int i = 0; i < IDLE_CONNECTIONS; i++) {
                 SocketChannel client = SocketChannel.open();
                 client.configureBlocking(false);
                 client.connect(new InetSocketAddress("localhost", http));
-                silent.add(client);
+                idle.add(client);
             }
             // Use a new connection: the earlier one has been idle the longest and may be closed during the request.
-            var sent = new NodeClient(NodeProcess.SOON)
-                    .post(new HostPort("localhost", http), "/send", SeedCluster.comment("meanwhile"));
+            var sent = new NodeClient(NodeProcess.TIMEOUT)
+                    .post(new HostPort("localhost", http), "/send", ThreeNodeCluster.comment("meanwhile"));
             assertThat(sent.status()).isEqualTo(201);
             System.out.printf(
                     "%d idle connections and a send after %d ms%n",
-                    SILENT, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+                    IDLE_CONNECTIONS, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
         } finally {
-            over.set(true);
+            stopped.set(true);
             counting.join();
-            for (SocketChannel client : silent) {
+            for (SocketChannel client : idle) {
                 client.close();
             }
         }
 
-        System.out.println("peak open files: " + most.get(0));
-        assertThat(most).singleElement().matches(open -> open > DESCRIPTORS / 4 && open <= MOST);
-        assertThat(node.complaints()).isEmpty();
+        System.out.println("peak open files: " + peak.get(0));
+        assertThat(peak).singleElement().matches(open -> open > DESCRIPTORS / 4 && open <= MAX_OPEN);
+        assertThat(node.warnings()).isEmpty();
     }
 
-    private static void count(Path descriptors, AtomicBoolean over, List<Long> most) {
+    private static void count(Path descriptors, AtomicBoolean stopped, List<Long> peak) {
         long found = 0;
-        while (!over.get()) {
+        while (!stopped.get()) {
             try (Stream<Path> open = Files.list(descriptors)) {
                 found = Math.max(found, open.count());
             } catch (IOException e) {
                 throw new IllegalStateException("the node has exited", e);
             }
         }
-        most.add(found);
+        peak.add(found);
     }
 }

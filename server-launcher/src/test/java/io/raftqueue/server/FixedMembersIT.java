@@ -17,22 +17,22 @@ class FixedMembersIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
 
     @BeforeEach
-    void threeNodes() {
-        cluster = new SeedCluster(processes);
+    void startCluster() {
+        cluster = new ThreeNodeCluster(processes);
         for (int i = 0; i < 3; i++) {
-            cluster.start(i, line(i));
+            cluster.start(i, commandLine(i));
         }
-        cluster.awaitComplete();
+        cluster.awaitFormed();
     }
 
-    private String line(int node) {
+    private String commandLine(int node) {
         String members = IntStream.range(0, 3)
-                .mapToObj(i -> SeedCluster.id(i) + "=" + cluster.raftAddress(i))
+                .mapToObj(i -> ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i))
                 .collect(Collectors.joining(","));
-        return cluster.lineWithout(node) + " -members=" + members;
+        return cluster.baseCommandLine(node) + " -members=" + members;
     }
 
     private List<String> send() throws Exception {
@@ -44,31 +44,31 @@ class FixedMembersIT {
 
     @Test
     @Tag("slow")
-    void theSameLinesBringThemBack() throws Exception {
+    void restartsWithSameCommandLines() throws Exception {
         List<String> sent = send();
         for (int i = 0; i < 3; i++) {
             cluster.node(i).kill();
         }
 
         for (int i = 2; i >= 0; i--) {
-            cluster.start(i, line(i));
+            cluster.start(i, commandLine(i));
         }
 
-        assertThat(cluster.awaitComplete().drain(1)).isEqualTo(sent);
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
 
     @Test
     @Tag("slow")
-    void aLostDirectoryComesBackByTheSameLine() throws Exception {
+    void nodeWithLostDirectoryRejoinsWithSameCommandLine() throws Exception {
         List<String> sent = send();
         String id = cluster.node(0).stat("cluster");
         int lost = cluster.leader();
         cluster.node(lost).kill();
-        Processes.delete(processes.directory().resolve("tmp").resolve(SeedCluster.id(lost)));
+        Processes.delete(processes.directory().resolve("tmp").resolve(ThreeNodeCluster.id(lost)));
 
-        cluster.start(lost, line(lost));
+        cluster.start(lost, commandLine(lost));
 
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         assertThat(cluster.node(lost).stat("cluster")).isEqualTo(id);
         assertThat(cluster.drain(lost)).isEqualTo(sent);
     }

@@ -38,22 +38,22 @@ class FlagsIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private final Map<String, String> situation = new HashMap<>();
+    private final Map<String, String> placeholders = new HashMap<>();
 
     /** One line of the table. */
     record Row(int number, String arguments, Map<String, String> environment, int exitCode, String substring) {}
 
     /** The exit code and output of a command. */
-    private record Ended(int exitCode, List<String> out, List<String> err) {}
+    private record CommandResult(int exitCode, List<String> out, List<String> err) {}
 
     @Test
     @Tag("slow")
-    void everyRowEndsWithItsExitCodeAndSaysWhy() throws Exception {
-        HttpServer alien = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        alien.start();
+    void everyRowExitsWithItsCodeAndExplanation() throws Exception {
+        HttpServer foreignServer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        foreignServer.start();
         var rows = Executors.newFixedThreadPool(PARALLEL);
         try {
-            NodeProcess live = prepare(alien.getAddress().getPort());
+            NodeProcess live = prepare(foreignServer.getAddress().getPort());
             var results = new ArrayList<Future<List<String>>>();
             var exitCodes = new HashSet<Integer>();
             for (Row row : rows()) {
@@ -73,19 +73,19 @@ class FlagsIT {
             assertThat(live.get("/recieve").body()).isEqualTo("{\"Data\":{\"content\":\"still here\"}}\n");
         } finally {
             rows.shutdownNow();
-            alien.stop(0);
+            foreignServer.stop(0);
         }
     }
 
-    private NodeProcess prepare(int alienPort) throws Exception {
+    private NodeProcess prepare(int foreignPort) throws Exception {
         int raft = processes.freePort();
         int http = processes.freePort();
         Path directory = processes.directory();
         NodeProcess live = processes.start("-leader -id=live -dir=%s/live -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(directory, raft, http));
-        situation.put("live.dir", directory + "/live");
-        situation.put("live.raft", Integer.toString(raft));
-        situation.put("live.http", Integer.toString(http));
+        placeholders.put("live.dir", directory + "/live");
+        placeholders.put("live.raft", Integer.toString(raft));
+        placeholders.put("live.http", Integer.toString(http));
 
         int stoppedRaft = processes.freePort();
         NodeProcess stopped =
@@ -93,17 +93,17 @@ class FlagsIT {
                         .formatted(directory, stoppedRaft, processes.freePort()));
         stopped.awaitLine("stopped is leader of cluster .*");
         assertThat(stopped.terminate()).isZero();
-        situation.put("stopped.raft", Integer.toString(stoppedRaft));
+        placeholders.put("stopped.raft", Integer.toString(stoppedRaft));
 
         Path newer = copy(directory.resolve("stopped"), directory.resolve("newer"));
         Files.writeString(newer.resolve("FORMAT"), "raftqueue-data 99\n");
-        situation.put("newer.dir", newer.toString());
+        placeholders.put("newer.dir", newer.toString());
         Path damaged = copy(directory.resolve("stopped"), directory.resolve("damaged"));
         Files.writeString(damaged.resolve("node.id"), "no identity");
-        situation.put("damaged.dir", damaged.toString());
-        situation.put(
+        placeholders.put("damaged.dir", damaged.toString());
+        placeholders.put(
                 "file.dir", Files.writeString(directory.resolve("file"), "x").toString());
-        situation.put("alien.http", Integer.toString(alienPort));
+        placeholders.put("alien.http", Integer.toString(foreignPort));
         return live.awaitLine("live is leader of cluster .*");
     }
 
@@ -119,7 +119,7 @@ class FlagsIT {
 
     private List<String> run(Row row, boolean jar) throws IOException, InterruptedException {
         var problems = new ArrayList<String>();
-        Map<String, String> values = new HashMap<>(situation);
+        Map<String, String> values = new HashMap<>(placeholders);
         if (row.arguments().contains("{stopped.dir}")) { // a copy for each row: two may run at once
             Path stopped = processes.directory().resolve("stopped");
             values.put(
@@ -130,39 +130,39 @@ class FlagsIT {
         values.put("http", Integer.toString(processes.freePort()));
         values.put("fresh.dir", processes.directory() + "/fresh" + row.number());
         String arguments = fill(row.arguments(), values);
-        Ended ended = jar ? ofTheJar(arguments, row.environment()) : here(arguments, row.environment());
+        CommandResult result = jar ? runJar(arguments, row.environment()) : runInProcess(arguments, row.environment());
         String substring = fill(row.substring(), values);
-        List<String> said = ended.exitCode() == 0 ? ended.out() : ended.err();
-        if (ended.exitCode() != row.exitCode()) {
-            problems.add("row " + row.number() + ": not exit code " + row.exitCode() + ": " + ended);
+        List<String> output = result.exitCode() == 0 ? result.out() : result.err();
+        if (result.exitCode() != row.exitCode()) {
+            problems.add("row " + row.number() + ": not exit code " + row.exitCode() + ": " + result);
         }
-        if (said.stream().noneMatch(line -> line.contains(substring))) {
-            problems.add("row " + row.number() + ": '" + substring + "' is missing: " + ended);
+        if (output.stream().noneMatch(line -> line.contains(substring))) {
+            problems.add("row " + row.number() + ": '" + substring + "' is missing: " + result);
         }
-        if (ended.exitCode() == CommandFailure.RUNTIME && ended.err().size() != 1) {
-            problems.add("row " + row.number() + ": a failure must be one line: " + ended);
+        if (result.exitCode() == CommandFailure.RUNTIME && result.err().size() != 1) {
+            problems.add("row " + row.number() + ": a failure must be one line: " + result);
         }
-        if (ended.exitCode() == CommandFailure.USAGE
-                && ended.err().stream().noneMatch(l -> l.startsWith("Usage: queue"))) {
-            problems.add("row " + row.number() + ": the usage text is missing: " + ended);
+        if (result.exitCode() == CommandFailure.USAGE
+                && result.err().stream().noneMatch(l -> l.startsWith("Usage: queue"))) {
+            problems.add("row " + row.number() + ": the usage text is missing: " + result);
         }
         return problems;
     }
 
-    private Ended ofTheJar(String arguments, Map<String, String> environment) throws InterruptedException {
+    private CommandResult runJar(String arguments, Map<String, String> environment) throws InterruptedException {
         try (NodeProcess process = NodeProcess.start(processes.directory(), arguments, environment)) {
-            return new Ended(process.awaitExit(), process.out(), process.err());
+            return new CommandResult(process.awaitExit(), process.out(), process.err());
         }
     }
 
-    private static Ended here(String arguments, Map<String, String> environment) {
+    private static CommandResult runInProcess(String arguments, Map<String, String> environment) {
         var out = new StringWriter();
         var err = new StringWriter();
         int exitCode = Main.commandLine(environment)
                 .setOut(new PrintWriter(out, true))
                 .setErr(new PrintWriter(err, true))
                 .execute(arguments.isEmpty() ? new String[0] : arguments.split(" +"));
-        return new Ended(
+        return new CommandResult(
                 exitCode,
                 out.toString().lines().toList(),
                 err.toString().lines().toList());

@@ -15,7 +15,7 @@ class FlagsTableTest {
     private static final Pattern DEFAULT = Pattern.compile(" Default: (.*)\\.$");
 
     @Test
-    void everyFlagStandsThereWithItsDefaultAndMeaning() throws Exception {
+    void everyFlagIsListedWithDefaultAndDescription() throws Exception {
         List<List<String>> rows = Page.of("server-launcher/docs/configuration.md").tables("## Flags").stream()
                 .filter(row -> row.get(0).startsWith("`-"))
                 .toList();
@@ -28,7 +28,7 @@ class FlagsTableTest {
                         flags.stream().map(flag -> "`" + flag.names()[0] + "`").toList());
         for (OptionSpec flag : flags) {
             List<String> row = rows.stream()
-                    .filter(each -> each.get(0).equals("`" + flag.names()[0] + "`"))
+                    .filter(candidate -> candidate.get(0).equals("`" + flag.names()[0] + "`"))
                     .findFirst()
                     .orElseThrow();
             Matcher usage = DEFAULT.matcher(flag.description()[0]);

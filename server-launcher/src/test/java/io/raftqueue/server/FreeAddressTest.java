@@ -18,14 +18,14 @@ import org.junit.jupiter.api.Test;
 /** Tests the check that an address is free, which runs before the node starts listening on it. */
 class FreeAddressTest {
     @Test
-    void nobodyIsLetInAndThrownOutByALook() throws Exception {
+    void probeAcceptsNoConnections() throws Exception {
         HostPort address = free();
         var from = new InetSocketAddress(InetAddress.getLoopbackAddress(), free().port());
         var to = new InetSocketAddress(InetAddress.getLoopbackAddress(), address.port());
-        var over = new AtomicBoolean();
-        var letIn = CompletableFuture.supplyAsync(() -> {
+        var stopped = new AtomicBoolean();
+        var accepted = CompletableFuture.supplyAsync(() -> {
             int connections = 0;
-            while (!over.get()) {
+            while (!stopped.get()) {
                 try (var socket = new Socket()) {
                     socket.setReuseAddress(true);
                     socket.bind(from); // otherwise the OS might pick the port under test
@@ -42,12 +42,12 @@ class FreeAddressTest {
         for (int i = 0; i < 2_000; i++) {
             RunningNode.checkFree("-haddr", address);
         }
-        over.set(true);
-        assertThat(letIn.join()).isZero();
+        stopped.set(true);
+        assertThat(accepted.join()).isZero();
     }
 
     @Test
-    void anAddressWhereSomebodyListensIsNotFree() throws Exception {
+    void addressInUseIsNotFree() throws Exception {
         try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             HostPort address = hostPort(other.getLocalPort());
             assertThatThrownBy(() -> RunningNode.checkFree("-haddr", address))
@@ -63,6 +63,6 @@ class FreeAddressTest {
     }
 
     private static HostPort hostPort(int port) {
-        return HostPort.parse("localhost:" + port, HostPort.Use.TO_REACH);
+        return HostPort.parse("localhost:" + port, HostPort.Use.CONNECT);
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.log.LogInspector;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.faults.LoopDisk;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class FullDiskIT {
     final Processes processes = new Processes();
 
     private final List<LoopDisk> disks = new ArrayList<>();
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
     private CheckedClients clients;
 
     enum Level {
@@ -53,13 +53,13 @@ class FullDiskIT {
 
     private void startCluster() throws Exception {
         Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
-        cluster = new SeedCluster(processes);
+        cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
-            Path image = processes.directory().resolve(SeedCluster.id(node) + ".img");
-            disks.add(processes.own(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
+            Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
+            disks.add(processes.register(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
         }
         cluster.startAll();
-        clients = processes.own(CheckedClients.start(cluster, 2, 20));
+        clients = processes.register(CheckedClients.start(cluster, 2, 20));
         awaitSends();
     }
 
@@ -74,32 +74,32 @@ class FullDiskIT {
             long watermark = disk.totalBytes() / 20;
             disk.fillUpTo(level == Level.LAST_BLOCK ? 0 : watermark - (1 << 20));
             assertThat(disk.usableBytes())
-                    .as("free on %s", SeedCluster.id(node))
+                    .as("free on %s", ThreeNodeCluster.id(node))
                     .isLessThan(watermark);
         }
     }
 
     private void awaitSends() {
         long before = clients.acknowledged();
-        await("sends succeed").atMost(NodeProcess.SOON).until(() -> clients.acknowledged() > before + 100);
+        await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + 100);
     }
 
     /** Waits until every node rejects sends, and checks that nothing is acknowledged afterwards. */
-    private void awaitRefusals() throws InterruptedException {
-        await("507 on every node").atMost(NodeProcess.SOON).untilAsserted(() -> {
+    private void awaitRejections() throws InterruptedException {
+        await("507 on every node").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
             for (int node = 0; node < 3; node++) {
-                Answer answer = cluster.node(node).post("/queues/probe/messages?timeout=2s", "probe");
-                assertThat(answer.status()).as("%s", answer).isEqualTo(507);
-                assertThat(answer.body()).contains("urn:raftqueue:not-applied:storage-full");
+                Response response = cluster.node(node).post("/queues/probe/messages?timeout=2s", "probe");
+                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             }
         });
-        pass(4_000); // let sends that were already in flight complete
+        pause(4_000); // let sends that were already in flight complete
         long acknowledged = clients.acknowledged();
-        pass(2_000);
+        pause(2_000);
         assertThat(clients.acknowledged()).as("nothing is acknowledged").isEqualTo(acknowledged);
     }
 
-    private static void pass(long millis) throws InterruptedException {
+    private static void pause(long millis) throws InterruptedException {
         new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
     }
 
@@ -109,20 +109,20 @@ class FullDiskIT {
      */
     private void finish() throws Exception {
         awaitSends();
-        assertThat(clients.verdictsAfterDraining(2)).as("%s", clients).isEmpty();
+        assertThat(clients.drainAndCheck(2)).as("%s", clients).isEmpty();
         System.out.println(clients);
         await("all nodes have the same applied index")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> applied().size() == 1);
         for (int node = 0; node < 3; node++) {
-            Answer ready = cluster.node(node).get("/readyz");
+            Response ready = cluster.node(node).get("/readyz");
             assertThat(ready.status()).as("%s", ready).isEqualTo(200);
         }
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).terminate()).isZero();
             LogInspector.Report report =
                     LogInspector.of(cluster.directory(node)).verify();
-            assertThat(report.whole()).as("%s", report.lines()).isTrue();
+            assertThat(report.intact()).as("%s", report.lines()).isTrue();
         }
     }
 
@@ -159,15 +159,15 @@ class FullDiskIT {
         NodeProcess fullNode = cluster.node(full);
         for (String path : List.of("/queues/bulk/messages", "/queues/bulk/receive")) {
             await("the full node rejects the request as not applied").untilAsserted(() -> {
-                Answer answer = fullNode.post(path + "?timeout=1s", "x");
-                assertThat(answer.status()).as("%s", answer).isEqualTo(507);
-                assertThat(answer.body()).contains("urn:raftqueue:not-applied:storage-full");
+                Response response = fullNode.post(path + "?timeout=1s", "x");
+                assertThat(response.status()).as("%s", response).isEqualTo(507);
+                assertThat(response.body()).contains("urn:raftqueue:not-applied:storage-full");
             });
         }
         assertThat(fullNode.get("/readyz").status()).isEqualTo(503);
         disks.get(full).free();
         await("the node catches up")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .untilAsserted(
                         () -> assertThat(fullNode.get("/readyz").status()).isEqualTo(200));
         finish();
@@ -183,7 +183,7 @@ class FullDiskIT {
         fill(List.of(full), level);
 
         // The leader keeps its role for a few seconds in case space is freed.
-        await("another node is leader").atMost(NodeProcess.SOON).until(() -> cluster.leader() != full);
+        await("another node is leader").atMost(NodeProcess.TIMEOUT).until(() -> cluster.leader() != full);
         assertThat(sendBulk(1, ALL)).containsExactly(201);
         awaitSends();
         disks.get(full).free();
@@ -198,7 +198,7 @@ class FullDiskIT {
         List<Integer> full = followers();
         fill(full, level);
 
-        awaitRefusals();
+        awaitRejections();
         assertThat(sendBulk(1, ALL)).containsExactly(507);
         for (int node : full) {
             disks.get(node).free();
@@ -212,7 +212,7 @@ class FullDiskIT {
         startCluster();
         fill(ALL, level);
 
-        awaitRefusals();
+        awaitRejections();
         clients.drain(1);
         for (LoopDisk disk : disks) {
             disk.free();
@@ -228,7 +228,7 @@ class FullDiskIT {
         assertThat(sendBulk(120, ALL)).containsExactly(201);
         fill(ALL, Level.LAST_BLOCK);
 
-        awaitRefusals();
+        awaitRejections();
         int taken = 0;
         while (cluster.node(taken % 3).post("/queues/bulk/receive", "").status() == 200) {
             taken++;
@@ -239,7 +239,7 @@ class FullDiskIT {
 
     /** The leader and its disk are lost, so the two full followers must hold all acknowledged messages. */
     @Test
-    void whatWasAcknowledgedIsOnTheFullFollowers() throws Exception {
+    void fullFollowersHoldAcknowledgedMessages() throws Exception {
         startCluster();
         int leader = cluster.leader();
         fill(followers(), Level.LAST_BLOCK);
@@ -249,9 +249,9 @@ class FullDiskIT {
         cluster.node(leader).kill();
         int other = (leader + 1) % 3;
         await("another node is leader")
-                .atMost(NodeProcess.SOON)
-                .until(() -> List.of(SeedCluster.id(other), SeedCluster.id((leader + 2) % 3))
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> List.of(ThreeNodeCluster.id(other), ThreeNodeCluster.id((leader + 2) % 3))
                         .contains(cluster.node(other).stat("leader")));
-        assertThat(clients.verdictsAfterDraining(other)).as("%s", clients).isEmpty();
+        assertThat(clients.drainAndCheck(other)).as("%s", clients).isEmpty();
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("campaign")
 class HostileClientsIT {
-    private static final double LEAST = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
+    private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
     private static final int TURNS = 3;
     private static final long TURN_MILLIS = 2_000;
 
@@ -32,16 +32,16 @@ class HostileClientsIT {
     private final CountDownLatch never = new CountDownLatch(1);
 
     /** One kind of client misbehaviour, called repeatedly for the duration of a period. */
-    private interface Hostility {
-        void goOn(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException;
+    private interface Misbehaviour {
+        void step(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException;
     }
 
     @Test
-    void othersHardlyNotice() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void wellBehavedClientsKeepTheirThroughput() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         String address = cluster.httpAddress(0);
         var server = new InetSocketAddress(
-                "localhost", HostPort.parse(address, HostPort.Use.TO_REACH).port());
+                "localhost", HostPort.parse(address, HostPort.Use.CONNECT).port());
 
         try (Load load = Load.on(cluster, List.of(0, 1, 2), 8, 0)) {
             never.await(5, TimeUnit.SECONDS); // warm up
@@ -53,29 +53,31 @@ class HostileClientsIT {
         }
     }
 
-    private void compare(Load load, String what, InetSocketAddress server, Hostility hostility) throws Exception {
-        var usual = new ArrayList<Double>();
-        var meanwhile = new ArrayList<Double>();
+    private void compare(Load load, String description, InetSocketAddress server, Misbehaviour misbehaviour)
+            throws Exception {
+        var baseline = new ArrayList<Double>();
+        var disturbed = new ArrayList<Double>();
         for (int turn = 0; turn < TURNS; turn++) {
-            long begun = System.nanoTime();
+            long start = System.nanoTime();
             never.await(TURN_MILLIS, TimeUnit.MILLISECONDS);
             long hostile = System.nanoTime();
-            usual.add(load.perSecond(begun, hostile));
+            baseline.add(load.perSecond(start, hostile));
             var sockets = new ArrayList<Socket>();
             while (System.nanoTime() - hostile < TimeUnit.MILLISECONDS.toNanos(TURN_MILLIS)) {
-                hostility.goOn(sockets, server);
+                misbehaviour.step(sockets, server);
             }
-            meanwhile.add(load.perSecond(hostile, System.nanoTime()));
+            disturbed.add(load.perSecond(hostile, System.nanoTime()));
             for (Socket socket : sockets) {
                 socket.close();
             }
         }
-        usual.sort(null);
-        meanwhile.sort(null);
-        System.out.printf("%s: %.0f/s, without %.0f/s%n", what, meanwhile.get(TURNS / 2), usual.get(TURNS / 2));
-        assertThat(meanwhile.get(TURNS / 2))
-                .as("sends per second with %s; baseline %s", what, usual)
-                .isGreaterThan(usual.get(TURNS / 2) * LEAST);
+        baseline.sort(null);
+        disturbed.sort(null);
+        System.out.printf(
+                "%s: %.0f/s, without %.0f/s%n", description, disturbed.get(TURNS / 2), baseline.get(TURNS / 2));
+        assertThat(disturbed.get(TURNS / 2))
+                .as("sends per second with %s; baseline %s", description, baseline)
+                .isGreaterThan(baseline.get(TURNS / 2) * MIN_RATIO);
     }
 
     private void idle(List<Socket> sockets, InetSocketAddress server) throws IOException, InterruptedException {

@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.faults.NetworkLab;
 import io.raftqueue.simulation.Prerequisites;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class IsolatedLeaderIT {
     final Processes processes = new Processes();
 
     private interface Request {
-        Answer to(NodeProcess node) throws Exception;
+        Response to(NodeProcess node) throws Exception;
     }
 
     /** The response status of each send to the isolated node. */
@@ -63,18 +63,18 @@ class IsolatedLeaderIT {
         return all;
     }
 
-    private Answer send(NodeProcess node) throws Exception {
+    private Response send(NodeProcess node) throws Exception {
         String content = "isolated " + numbers.incrementAndGet();
-        Answer answer = node.post("/send?timeout=1s", SeedCluster.comment(content));
-        sends.put(content, answer.status());
-        return answer;
+        Response response = node.post("/send?timeout=1s", ThreeNodeCluster.comment(content));
+        sends.put(content, response.status());
+        return response;
     }
 
     @Test
-    void overHttpItAnswersNothing() throws Exception {
+    void servesNothingOverHttp() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            var cluster = new SeedCluster(processes, lab).startAll();
+            var cluster = new ThreeNodeCluster(processes, lab).startAll();
             int leader = cluster.leader();
             assertThat(cluster.node(leader).post("/queues/empty/messages", "x").status())
                     .isEqualTo(201);
@@ -87,10 +87,10 @@ class IsolatedLeaderIT {
             }
 
             lab.isolate(leader);
-            List<String> answered = askForAWhile(cluster, leader, expected);
+            List<String> served = requestWhileIsolated(cluster, leader, expected);
             lab.heal();
 
-            assertThat(answered).as("served by an isolated leader").isEmpty();
+            assertThat(served).as("served by an isolated leader").isEmpty();
             assertThat(sends).as("sends were attempted").isNotEmpty();
             sends.forEach((content, status) -> {
                 if (status == 504) {
@@ -107,23 +107,24 @@ class IsolatedLeaderIT {
      * Returns the requests that the leader served after it was isolated. Checks that the other nodes serve in the
      * meantime.
      */
-    private List<String> askForAWhile(SeedCluster cluster, int leader, List<String> expected) throws Exception {
-        Set<String> answered = ConcurrentHashMap.newKeySet();
-        var over = new CountDownLatch(1);
+    private List<String> requestWhileIsolated(ThreeNodeCluster cluster, int leader, List<String> expected)
+            throws Exception {
+        Set<String> served = ConcurrentHashMap.newKeySet();
+        var stop = new CountDownLatch(1);
         ExecutorService clients = Executors.newCachedThreadPool();
         List<Future<?>> running = new ArrayList<>();
         requests()
                 .forEach((name, request) -> running.add(clients.submit(() -> {
-                    while (!over.await(10, TimeUnit.MILLISECONDS)) {
-                        Answer answer = request.to(cluster.node(leader));
-                        if (answer.status() != 503 && answer.status() != 504) {
-                            answered.add(name + ": " + answer);
+                    while (!stop.await(10, TimeUnit.MILLISECONDS)) {
+                        Response response = request.to(cluster.node(leader));
+                        if (response.status() != 503 && response.status() != 504) {
+                            served.add(name + ": " + response);
                         }
                     }
                     return null;
                 })));
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-        for (int i = 0; System.nanoTime() < until; i++, over.await(20, TimeUnit.MILLISECONDS)) {
+        for (int i = 0; System.nanoTime() < until; i++, stop.await(20, TimeUnit.MILLISECONDS)) {
             int other = (leader + 1 + i % 2) % 3;
             assertThat(cluster.send(other, "meanwhile " + i).status())
                     .as("the others serve")
@@ -131,19 +132,19 @@ class IsolatedLeaderIT {
             expected.add("meanwhile " + i);
             assertThat(cluster.receive(other)).as("the others serve").isEqualTo(expected.remove(0));
         }
-        over.countDown();
+        stop.countDown();
         for (Future<?> client : running) {
             client.get(30, TimeUnit.SECONDS);
         }
         clients.shutdown();
-        return List.copyOf(answered);
+        return List.copyOf(served);
     }
 
     /**
      * Drains at the healed node, because messages it took for timed-out callers go to its next callers. A final send
      * orders the drain after its pending calls.
      */
-    private static List<String> drainWhenHealed(SeedCluster cluster, int healed) throws Exception {
+    private static List<String> drainWhenHealed(ThreeNodeCluster cluster, int healed) throws Exception {
         assertThat(cluster.send(healed, "last").status()).isEqualTo(201);
         List<String> all = cluster.drain(healed);
         assertThat(all.remove("last")).isTrue();
@@ -151,7 +152,7 @@ class IsolatedLeaderIT {
     }
 
     @Test
-    void throughTheJavaApiItAnswersNothing() throws Exception {
+    void servesNothingThroughJavaApi() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
             List<NodeProcess> nodes = new ArrayList<>();
@@ -162,7 +163,7 @@ class IsolatedLeaderIT {
                         Launch.in(lab, i).running(IsolatedMember.class)));
             }
             for (NodeProcess node : nodes) {
-                awaitAnswers(node, 0);
+                awaitSuccessfulCalls(node, 0);
             }
             NodeProcess leader = leader(nodes);
 
@@ -172,7 +173,7 @@ class IsolatedLeaderIT {
             long end = System.currentTimeMillis();
             lab.heal();
 
-            awaitAnswers(leader, end);
+            awaitSuccessfulCalls(leader, end);
             assertThat(calls(leader, "answered").filter(c -> c.began > cut && c.ended < end))
                     .as("served by an isolated leader, between %d and %d", cut, end)
                     .isEmpty();
@@ -199,7 +200,7 @@ class IsolatedLeaderIT {
                 });
     }
 
-    private static void awaitAnswers(NodeProcess node, long since) {
+    private static void awaitSuccessfulCalls(NodeProcess node, long since) {
         await("every method succeeds since " + since)
                 .atMost(Duration.ofSeconds(60))
                 .until(() -> calls(node, "answered")

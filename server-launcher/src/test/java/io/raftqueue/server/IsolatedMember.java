@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * address, HTTP address, members.
  */
 final class IsolatedMember {
-    private static final Duration DEADLINE = Duration.ofMillis(700);
+    private static final Duration TIMEOUT = Duration.ofMillis(700);
 
     /** Pause between two calls of a method; the aim is to observe the node, not to load it. */
     private static final long PAUSE_MILLIS = 50;
@@ -36,8 +36,8 @@ final class IsolatedMember {
                 .members(arguments[4].split(","))
                 .start();
         HttpAdapter.builder(node).address(arguments[3]).insecure(true).start();
-        RaftQueue<String> queue = node.queue("default", String.class).withTimeout(DEADLINE);
-        RaftQueue<String> empty = node.queue("empty", String.class).withTimeout(DEADLINE);
+        RaftQueue<String> queue = node.queue("default", String.class).withTimeout(TIMEOUT);
+        RaftQueue<String> empty = node.queue("empty", String.class).withTimeout(TIMEOUT);
         Map<String, Callable<?>> calls = Map.of(
                 "send",
                 () -> queue.send("message"),
@@ -66,14 +66,14 @@ final class IsolatedMember {
     }
 
     private static void run(String name, Callable<?> call) {
-        long began = System.currentTimeMillis();
+        long start = System.currentTimeMillis();
         try {
             call.call();
-            System.out.println("answered " + name + " " + began + " " + System.currentTimeMillis());
-        } catch (RaftQueueException refused) {
-            System.out.println("refused " + name + " " + began + " " + refused.retry());
+            System.out.println("answered " + name + " " + start + " " + System.currentTimeMillis());
+        } catch (RaftQueueException rejected) {
+            System.out.println("refused " + name + " " + start + " " + rejected.retry());
         } catch (Exception e) {
-            System.out.println("refused " + name + " " + began + " " + e);
+            System.out.println("refused " + name + " " + start + " " + e);
         }
     }
 }

@@ -34,7 +34,7 @@ class JmxIT {
                         "-Dcom.sun.management.jmxremote.authenticate=false",
                         "-Dcom.sun.management.jmxremote.ssl=false"));
         node.awaitLine("node01 is leader of .*");
-        node.post("/send", SeedCluster.comment("seen by JMX"));
+        node.post("/send", ThreeNodeCluster.comment("seen by JMX"));
         var url = new JMXServiceURL("service:jmx:rmi:///jndi/rmi://localhost:" + jmx + "/jmxrmi");
 
         try (var connector = JMXConnectorFactory.connect(url)) {
@@ -54,6 +54,6 @@ class JmxIT {
                             }))
                     .hasStackTraceContaining("no RaftQueue node responds at localhost:");
         }
-        assertThat(node.complaints()).isEmpty();
+        assertThat(node.warnings()).isEmpty();
     }
 }

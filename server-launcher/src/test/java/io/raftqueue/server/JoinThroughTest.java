@@ -8,7 +8,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.net.InetAddress;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A member restarts with its -paddr flag and is removed before the launcher processes that flag. */
 @Timeout(60)
 class JoinThroughTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @TempDir
     Path directory;
@@ -34,21 +34,21 @@ class JoinThroughTest {
         return node.status().members().stream().filter(MemberStatus::voter).count();
     }
 
-    private static void run(RaftNode node, HostPort own, HostPort through, boolean startedAsVoter) {
-        var settings =
-                new Settings("node02", false, "node02", own, null, own, through, List.of(), List.of(), Protection.NONE);
-        new JoinThrough(settings, through, node, startedAsVoter, refusal -> {
-                    throw new AssertionError(refusal);
+    private static void run(RaftNode node, HostPort address, HostPort peer, boolean startedAsVoter) {
+        var settings = new Settings(
+                "node02", false, "node02", address, null, address, peer, List.of(), List.of(), SecuritySettings.NONE);
+        new JoinTask(settings, peer, node, startedAsVoter, rejection -> {
+                    throw new AssertionError(rejection);
                 })
                 .run();
     }
 
     @Test
     @Tag("slow")
-    void staysOutAndComesInWhenItIsStartedOnceMore() throws Exception {
+    void removedMemberRejoinsOnlyAfterRestart() throws Exception {
         String raft = "localhost:" + FreePorts.one();
-        var own = new HostPort("localhost", FreePorts.one());
-        var through = new HostPort("localhost", FreePorts.one());
+        var address = new HostPort("localhost", FreePorts.one());
+        var peer = new HostPort("localhost", FreePorts.one());
         try (RaftNode first = RaftNode.builder()
                         .id("node01")
                         .directory(directory.resolve("node01"))
@@ -56,31 +56,31 @@ class JoinThroughTest {
                         .bootstrap()
                         .start();
                 HttpAdapter http =
-                        HttpAdapter.builder(first).address(through.toString()).start();
+                        HttpAdapter.builder(first).address(peer.toString()).start();
                 RaftNode second = RaftNode.builder()
                         .id("node02")
                         .directory(directory.resolve("node02"))
-                        .raftAddress(own.toString())
+                        .raftAddress(address.toString())
                         .awaitJoin()
                         .start()) {
-            assertThat(http.address()).isEqualTo(through.toString());
-            first.awaitReady(PATIENCE);
-            run(second, own, through, false);
+            assertThat(http.address()).isEqualTo(peer.toString());
+            first.awaitReady(TIMEOUT);
+            run(second, address, peer, false);
             assertThat(voters(first)).isEqualTo(2);
-            first.remove("node02", false, PATIENCE).join();
-            await().atMost(PATIENCE).until(() -> second.status().removed());
+            first.remove("node02", false, TIMEOUT).join();
+            await().atMost(TIMEOUT).until(() -> second.status().removed());
 
-            run(second, own, through, true);
+            run(second, address, peer, true);
             assertThat(voters(first)).isEqualTo(1);
 
-            run(second, own, through, false);
+            run(second, address, peer, false);
             assertThat(voters(first)).isEqualTo(2);
 
             second.close();
-            await().atMost(PATIENCE).until(() -> first.status().leaderId() == null);
+            await().atMost(TIMEOUT).until(() -> first.status().leaderId() == null);
             try (RaftNode recovered = RaftNode.temporary()) {
-                recovered.awaitReady(PATIENCE);
-                run(recovered, own, through, true); // must not be told to discard its data for a leaderless cluster
+                recovered.awaitReady(TIMEOUT);
+                run(recovered, address, peer, true); // must not be told to discard its data for a leaderless cluster
             }
         }
     }
@@ -88,24 +88,24 @@ class JoinThroughTest {
     /** While migrating to TLS, a node tries both protocols. Here the peer was only late, and already requires TLS. */
     @Test
     @Tag("slow")
-    void isNotTurnedAwayBecauseItAlsoTriedWithoutTls() throws Exception {
+    void plaintextFallbackDoesNotFailTheJoin() throws Exception {
         var shop = new TestAuthority("shop");
-        var own = new HostPort("localhost", FreePorts.one());
-        var through = new HostPort("localhost", FreePorts.one());
+        var address = new HostPort("localhost", FreePorts.one());
+        var peer = new HostPort("localhost", FreePorts.one());
         Path certificate = shop.member("node02").writeTo(directory.resolve("node02.pem"));
         Tls both = Tls.pem(certificate).prefer();
         var settings = new Settings(
                 "node02",
                 false,
                 "node02",
-                own,
+                address,
                 null,
-                own,
-                through,
+                address,
+                peer,
                 List.of(),
                 List.of(),
-                new Protection(both, null, 0, new Login(certificate, null)));
-        var refusals = new LinkedBlockingQueue<String>();
+                new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
+        var rejections = new LinkedBlockingQueue<String>();
         try (RaftNode first = RaftNode.builder()
                         .id("node01")
                         .directory(directory.resolve("node01"))
@@ -116,22 +116,22 @@ class JoinThroughTest {
                 RaftNode second = RaftNode.builder()
                         .id("node02")
                         .directory(directory.resolve("node02"))
-                        .raftAddress(own.toString())
+                        .raftAddress(address.toString())
                         .tls(both)
                         .awaitJoin()
                         .start()) {
-            first.awaitReady(PATIENCE);
-            var join = new Thread(new JoinThrough(settings, through, second, false, refusals::add));
+            first.awaitReady(TIMEOUT);
+            var join = new Thread(new JoinTask(settings, peer, second, false, rejections::add));
             join.start();
-            try (var late = new ServerSocket(through.port(), 8, InetAddress.getByName("localhost"))) {
+            try (var late = new ServerSocket(peer.port(), 8, InetAddress.getByName("localhost"))) {
                 late.accept().close(); // drops the first attempt, which uses TLS
             }
             try (HttpAdapter http =
-                    HttpAdapter.builder(first).address(through.toString()).start()) {
+                    HttpAdapter.builder(first).address(peer.toString()).start()) {
                 join.join();
-                assertThat(refusals).isEmpty();
+                assertThat(rejections).isEmpty();
                 assertThat(voters(first)).isEqualTo(2);
-                assertThat(http.address()).isEqualTo(through.toString());
+                assertThat(http.address()).isEqualTo(peer.toString());
             }
         }
     }

@@ -35,8 +35,8 @@ class KillRoundsIT {
     private final CountDownLatch stop = new CountDownLatch(1);
 
     @Test
-    void nothingAcknowledgedIsLostDoubledOrReordered() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void nothingAcknowledgedIsLostDuplicatedOrReordered() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         var random = new Random(SEED);
         List<Thread> clients = startClients(cluster);
 
@@ -50,10 +50,10 @@ class KillRoundsIT {
             for (int victim : victims) {
                 cluster.start(victim);
             }
-            cluster.awaitComplete();
+            cluster.awaitFormed();
             stop.await(500, TimeUnit.MILLISECONDS);
             await("sends resume after round %d (killed %s, seed %d)".formatted(round, victims, SEED))
-                    .atMost(NodeProcess.SOON)
+                    .atMost(NodeProcess.TIMEOUT)
                     .until(() -> acknowledged.get() > before);
         }
         stop.countDown();
@@ -61,12 +61,12 @@ class KillRoundsIT {
             client.join();
         }
 
-        drain(cluster.awaitComplete(), random.nextInt(3));
-        assertThat(history.verdicts()).as("seed %d", SEED).isEmpty();
+        drain(cluster.awaitFormed(), random.nextInt(3));
+        assertThat(history.violations()).as("seed %d", SEED).isEmpty();
     }
 
     /** Cycles through one follower, the leader, and all three nodes. */
-    private static List<Integer> victims(int round, SeedCluster cluster, Random random) {
+    private static List<Integer> victims(int round, ThreeNodeCluster cluster, Random random) {
         int leader = cluster.leader();
         return switch (round % 3) {
             case 0 -> List.of((leader + 1 + random.nextInt(2)) % 3);
@@ -75,18 +75,18 @@ class KillRoundsIT {
         };
     }
 
-    private List<Thread> startClients(SeedCluster cluster) {
+    private List<Thread> startClients(ThreeNodeCluster cluster) {
         var clients = new ArrayList<Thread>();
         for (int node = 0; node < 3; node++) {
-            int mine = node;
-            var client = new Thread(() -> sendUntilStopped(cluster, mine), "client" + node);
+            int target = node;
+            var client = new Thread(() -> sendUntilStopped(cluster, target), "client" + node);
             client.start();
             clients.add(client);
         }
         return clients;
     }
 
-    private void sendUntilStopped(SeedCluster cluster, int node) {
+    private void sendUntilStopped(ThreeNodeCluster cluster, int node) {
         try {
             for (int i = 0; !stop.await(PERIOD_MILLIS, TimeUnit.MILLISECONDS); i++) {
                 send(cluster, node, 3L * i + node);
@@ -96,7 +96,7 @@ class KillRoundsIT {
         }
     }
 
-    private void send(SeedCluster cluster, int node, long number) throws InterruptedException {
+    private void send(ThreeNodeCluster cluster, int node, long number) throws InterruptedException {
         long called = System.nanoTime();
         boolean stored = false;
         try {
@@ -114,7 +114,7 @@ class KillRoundsIT {
         }
     }
 
-    private void drain(SeedCluster cluster, int node) throws IOException, InterruptedException {
+    private void drain(ThreeNodeCluster cluster, int node) throws IOException, InterruptedException {
         while (true) {
             long called = System.nanoTime();
             String content = cluster.receive(node);

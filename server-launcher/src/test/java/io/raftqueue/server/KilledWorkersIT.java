@@ -35,7 +35,7 @@ class KilledWorkersIT {
     private static final int BATCH = 50;
 
     /** The next batch is sent once the queue depth is below this. */
-    private static final int MOST_WAITING = 100;
+    private static final int MAX_DEPTH = 100;
 
     private static final String QUEUE = "/queues/work";
 
@@ -44,7 +44,7 @@ class KilledWorkersIT {
 
     private final Random random = new Random(SEED);
     private final NodeProcess[] workers = new NodeProcess[WORKERS];
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
     private int started;
     private int keys;
 
@@ -55,7 +55,7 @@ class KilledWorkersIT {
 
     @Test
     void eachMessageIsAcknowledgedOnceAndFirstDeliveriesAreInOrder() throws Exception {
-        cluster = new SeedCluster(processes).startAll();
+        cluster = new ThreeNodeCluster(processes).startAll();
         try (var client = new HttpConnection(cluster.httpAddress(0))) {
             assertThat(client.exchange("PUT", QUEUE, "{\"lease\":\"2s\",\"maxDeliveries\":0}", 60_000)
                             .status())
@@ -79,19 +79,19 @@ class KilledWorkersIT {
                 journals.read(journal);
             }
         }
-        assertThat(rounds.stream().flatMap(round -> journals.verdicts(round.sent, round.leases, THREADS).stream()))
+        assertThat(rounds.stream().flatMap(round -> journals.violations(round.sent, round.leases, THREADS).stream()))
                 .as("seed %d", SEED)
                 .isEmpty();
-        long again = rounds.stream()
+        long redeliveries = rounds.stream()
                 .mapToLong(round -> round.leases - round.sent.size())
                 .sum();
-        System.out.printf("%d messages, %d workers killed, %d redeliveries%n", keys, KILLS, again);
-        assertThat(again).as("seed %d", SEED).isPositive();
+        System.out.printf("%d messages, %d workers killed, %d redeliveries%n", keys, KILLS, redeliveries);
+        assertThat(redeliveries).as("seed %d", SEED).isPositive();
     }
 
     /** Sends while one worker is killed, and waits until everything is acknowledged. */
     private Round round(int messages) throws InterruptedException {
-        JsonNode before = queue(queue -> true);
+        JsonNode before = awaitStats(queue -> true);
         List<Long> sent = new ArrayList<>();
         int kill = messages / 2 + random.nextInt(messages / 2);
         for (int first = 0; first < messages; first += BATCH) {
@@ -101,10 +101,10 @@ class KilledWorkersIT {
                 workers[victim].kill();
                 startWorker(victim);
             }
-            queue(queue -> queue.path("depth").asInt() < MOST_WAITING);
+            awaitStats(queue -> queue.path("depth").asInt() < MAX_DEPTH);
         }
         long all = before.path("acked").asLong() + messages;
-        JsonNode after = queue(queue -> queue.path("acked").asLong() == all);
+        JsonNode after = awaitStats(queue -> queue.path("acked").asLong() == all);
         return new Round(
                 sent,
                 messages
@@ -117,20 +117,22 @@ class KilledWorkersIT {
         String batch = IntStream.range(0, messages)
                 .mapToObj(i -> "{\"payload\":0,\"key\":\"%d\"}".formatted(keys++))
                 .collect(Collectors.joining(",", "{\"messages\":[", "]}"));
-        return patiently()
-                .until(() -> cluster.node(1).post(QUEUE + "/messages:batch", batch), answer -> answer.status() == 201)
+        return polling()
+                .until(
+                        () -> cluster.node(1).post(QUEUE + "/messages:batch", batch),
+                        response -> response.status() == 201)
                 .json()
                 .path("ids");
     }
 
     /** Waits until the queue's stats match, and returns them. */
-    private JsonNode queue(Predicate<JsonNode> expected) {
-        return patiently().until(() -> cluster.node(0).get(QUEUE).json(), expected);
+    private JsonNode awaitStats(Predicate<JsonNode> expected) {
+        return polling().until(() -> cluster.node(0).get(QUEUE).json(), expected);
     }
 
-    private static ConditionFactory patiently() {
+    private static ConditionFactory polling() {
         return await("seed " + SEED)
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20));
     }

@@ -29,20 +29,20 @@ class LaggingFollowerIT {
     @ParameterizedTest(name = "{0} sends a second, snapshot {1}")
     @CsvSource({"20, false", "20, true", "500, false", "500, true"})
     void aFollowerThatWasDownCatchesUpUnderLoad(int perSecond, boolean snapshot) throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         int down = (leader + 1) % 3;
         int other = (leader + 2) % 3;
         cluster.node(down).kill();
-        long had = index(cluster.node(leader), "last_log_index");
-        long filling = System.nanoTime();
+        long initialIndex = index(cluster.node(leader), "last_log_index");
+        long fillStart = System.nanoTime();
         Load fill = Load.on(cluster, List.of(leader, other), 16, 0);
         await("entries are written while the follower is down")
                 .atMost(Duration.ofMinutes(10))
                 .pollInterval(Duration.ofMillis(100))
-                .until(() -> index(cluster.node(leader), "last_log_index") >= had + ENTRIES);
+                .until(() -> index(cluster.node(leader), "last_log_index") >= initialIndex + ENTRIES);
         fill.close();
-        long filled = (System.nanoTime() - filling) / 1_000_000;
+        long fillMillis = (System.nanoTime() - fillStart) / 1_000_000;
         if (snapshot) {
             for (int node : List.of(leader, other)) {
                 assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
@@ -51,7 +51,7 @@ class LaggingFollowerIT {
 
         try (Load load = fill.andThen(cluster, List.of(leader, other), perSecond <= 20 ? 2 : 8, perSecond)) {
             new CountDownLatch(1).await(1, TimeUnit.SECONDS);
-            long began = System.nanoTime();
+            long restartedAt = System.nanoTime();
             cluster.start(down);
             await("the follower reaches the leader's commit index")
                     .atMost(Duration.ofSeconds(120))
@@ -65,21 +65,27 @@ class LaggingFollowerIT {
             long killed = System.nanoTime();
             new CountDownLatch(1).await(2, TimeUnit.SECONDS);
             await("sends continue at the leader")
-                    .atMost(NodeProcess.SOON)
+                    .atMost(NodeProcess.TIMEOUT)
                     .until(() -> load.perSecond(killed, System.nanoTime()) > 0);
             long gap = load.longestGapMillis(caughtUp, System.nanoTime());
-            double rate = load.perSecond(began, caughtUp);
+            double rate = load.perSecond(restartedAt, caughtUp);
             System.out.printf(
                     "a follower %d entries behind (%d messages, written in %d ms), snapshot %s: caught up under %d "
                             + "sends/s (%.0f/s meanwhile) in %d ms after its start; the other killed: longest gap %d ms%n",
-                    ENTRIES, fill.count(), filled, snapshot, perSecond, rate, (caughtUp - began) / 1_000_000, gap);
+                    ENTRIES,
+                    fill.count(),
+                    fillMillis,
+                    snapshot,
+                    perSecond,
+                    rate,
+                    (caughtUp - restartedAt) / 1_000_000,
+                    gap);
             if (STRICT) {
-                assertThat((caughtUp - began) / 1_000_000).as("caught up").isLessThanOrEqualTo(30_000);
+                assertThat((caughtUp - restartedAt) / 1_000_000).as("caught up").isLessThanOrEqualTo(30_000);
                 assertThat(gap).as("sends continue at the leader").isLessThanOrEqualTo(2_000);
             }
         }
-        assertThat(fill.verdictsAfterDraining(cluster, List.of(leader, down), 8))
-                .isEmpty();
+        assertThat(fill.drainAndCheck(cluster, List.of(leader, down), 8)).isEmpty();
     }
 
     private static long index(NodeProcess node, String key) throws InterruptedException {

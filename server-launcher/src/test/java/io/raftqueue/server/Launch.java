@@ -21,7 +21,7 @@ public record Launch(
         Map<String, String> environment,
         List<String> jvmFlags,
         List<String> program,
-        Optional<String> door) {
+        Optional<String> endpoint) {
     private static final Launch PLAIN = new Launch(
             List.of(), Map.of(), List.of(), List.of("-jar", System.getProperty("queue.jar")), Optional.empty());
 
@@ -32,17 +32,18 @@ public record Launch(
 
     /** Runs the jar as the given node of a network lab. */
     public static Launch in(NetworkLab lab, int node) {
-        return new Launch(lab.prefix(node), Map.of(), List.of(), PLAIN.program, Optional.of(lab.door(node)));
+        return new Launch(
+                lab.prefix(node), Map.of(), List.of(), PLAIN.program, Optional.of(lab.localHttpAddress(node)));
     }
 
-    public Launch with(Map<String, String> more) {
+    public Launch with(Map<String, String> variables) {
         var all = new HashMap<>(environment);
-        all.putAll(more);
-        return new Launch(prefix, Map.copyOf(all), jvmFlags, program, door);
+        all.putAll(variables);
+        return new Launch(prefix, Map.copyOf(all), jvmFlags, program, endpoint);
     }
 
     public Launch withJvmFlags(List<String> flags) {
-        return new Launch(prefix, environment, flags, program, door);
+        return new Launch(prefix, environment, flags, program, endpoint);
     }
 
     /** Uses this file as standard input. */
@@ -50,12 +51,12 @@ public record Launch(
         List<String> shell = List.of(
                 "sh", "-c", "exec \"$@\" < \"$0\"", file.toAbsolutePath().toString());
         return new Launch(
-                Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, door);
+                Stream.concat(prefix.stream(), shell.stream()).toList(), environment, jvmFlags, program, endpoint);
     }
 
     /** Runs a different jar. */
     public Launch running(Path jar) {
-        return new Launch(prefix, environment, jvmFlags, List.of("-jar", jar.toString()), door);
+        return new Launch(prefix, environment, jvmFlags, List.of("-jar", jar.toString()), endpoint);
     }
 
     /** Runs a test main class, with the jar on the class path. */
@@ -66,6 +67,6 @@ public record Launch(
     /** Runs a test main class with the library classes of the given jar. */
     public Launch running(Class<?> main, Path jar) {
         String classPath = jar + ":" + System.getProperty("java.class.path");
-        return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), door);
+        return new Launch(prefix, environment, jvmFlags, List.of("-cp", classPath, main.getName()), endpoint);
     }
 }

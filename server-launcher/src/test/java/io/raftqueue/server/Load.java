@@ -1,6 +1,6 @@
 package io.raftqueue.server;
 
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,16 +33,16 @@ final class Load implements AutoCloseable {
      *
      * @param perSecond the total rate of all clients, or 0 for unthrottled
      */
-    static Load on(SeedCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    static Load on(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(new AtomicLong(), new FifoChecker()).start(cluster, nodes, clients, perSecond);
     }
 
     /** Starts more load on the same queue, sharing this load's history. */
-    Load andThen(SeedCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    Load andThen(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         return new Load(numbers, history).start(cluster, nodes, clients, perSecond);
     }
 
-    private Load start(SeedCluster cluster, List<Integer> nodes, int clients, int perSecond) {
+    private Load start(ThreeNodeCluster cluster, List<Integer> nodes, int clients, int perSecond) {
         long periodNanos = perSecond == 0 ? 0 : TimeUnit.SECONDS.toNanos(clients) / perSecond;
         for (int i = 0; i < clients; i++) {
             int node = nodes.get(i % nodes.size());
@@ -53,7 +53,7 @@ final class Load implements AutoCloseable {
         return this;
     }
 
-    private void send(SeedCluster cluster, int node, long periodNanos) {
+    private void send(ThreeNodeCluster cluster, int node, long periodNanos) {
         try {
             long due = System.nanoTime();
             while (!stop.await(Math.max(0, due - System.nanoTime()), TimeUnit.NANOSECONDS)) {
@@ -65,7 +65,7 @@ final class Load implements AutoCloseable {
         }
     }
 
-    private void send(SeedCluster cluster, int node) throws InterruptedException {
+    private void send(ThreeNodeCluster cluster, int node) throws InterruptedException {
         long number = numbers.incrementAndGet();
         long called = System.nanoTime();
         boolean stored;
@@ -92,7 +92,7 @@ final class Load implements AutoCloseable {
     }
 
     /** Drains the queue through these nodes and returns the violations found in the history. */
-    List<String> verdictsAfterDraining(SeedCluster cluster, List<Integer> nodes, int takers) throws Exception {
+    List<String> drainAndCheck(ThreeNodeCluster cluster, List<Integer> nodes, int takers) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(takers);
         List<Future<?>> running = new ArrayList<>();
         for (int i = 0; i < takers; i++) {
@@ -107,26 +107,26 @@ final class Load implements AutoCloseable {
         }
         threads.shutdown();
         synchronized (history) {
-            return history.verdicts();
+            return history.violations();
         }
     }
 
     private boolean take(NodeProcess node) throws IOException, InterruptedException {
         long called = System.nanoTime();
-        Answer answer = node.post("/queues/default/receive?max=100", "");
+        Response response = node.post("/queues/default/receive?max=100", "");
         long returned = System.nanoTime();
         synchronized (history) {
-            switch (answer.status()) {
+            switch (response.status()) {
                 case 200 ->
-                    answer.json()
+                    response.json()
                             .path("messages")
                             .forEach(m -> history.taken(
                                     m.path("payload").path("content").asLong(), called, returned));
                 case 204 -> history.foundEmpty(called, returned);
-                default -> throw new IOException("while draining: " + answer);
+                default -> throw new IOException("while draining: " + response);
             }
         }
-        return answer.status() == 200;
+        return response.status() == 200;
     }
 
     long failed() {

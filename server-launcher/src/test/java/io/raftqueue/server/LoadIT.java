@@ -19,53 +19,56 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("campaign")
 class LoadIT {
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
-    private static final int WAITING = STRICT ? 10_000 : 2_000;
+    private static final int BACKLOG = STRICT ? 10_000 : 2_000;
 
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private static long pass(Duration duration) throws InterruptedException {
+    private static long pause(Duration duration) throws InterruptedException {
         long from = System.nanoTime();
         new CountDownLatch(1).await(duration.toMillis(), TimeUnit.MILLISECONDS);
         return from;
     }
 
     @Test
-    void aFrozenFollowerSlowsNobody() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void frozenFollowerDoesNotSlowSends() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         int frozen = (leader + 1) % 3;
         int other = (leader + 2) % 3;
 
         try (Load load = Load.on(cluster, List.of(leader, other), 8, 0)) {
-            pass(Duration.ofSeconds(5)); // warm up
-            long before = pass(Duration.ofSeconds(5));
+            pause(Duration.ofSeconds(5)); // warm up
+            long before = pause(Duration.ofSeconds(5));
             long freeze = System.nanoTime();
             cluster.node(frozen).freeze();
-            pass(Duration.ofSeconds(6));
+            pause(Duration.ofSeconds(6));
             long thaw = System.nanoTime();
             cluster.node(frozen).thaw();
 
-            double usual = load.perSecond(before, freeze);
-            double meanwhile = load.perSecond(freeze, thaw);
+            double baseline = load.perSecond(before, freeze);
+            double whileFrozen = load.perSecond(freeze, thaw);
             long gap = load.longestGapMillis(freeze, thaw);
-            System.out.printf("a follower frozen: %.0f/s, before %.0f/s, longest gap %d ms%n", meanwhile, usual, gap);
+            System.out.printf(
+                    "a follower frozen: %.0f/s, before %.0f/s, longest gap %d ms%n", whileFrozen, baseline, gap);
             assertThat(gap).as("longest time without an acknowledgement").isLessThan(STRICT ? 200 : 5_500);
-            assertThat(meanwhile).as("sends a second, before: %s", usual).isGreaterThan(usual * (STRICT ? 0.8 : 0.1));
+            assertThat(whileFrozen)
+                    .as("sends a second, before: %s", baseline)
+                    .isGreaterThan(baseline * (STRICT ? 0.8 : 0.1));
             assertThat(load.failed()).isZero();
         }
         await("the frozen follower has caught up")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> cluster.node(frozen)
                         .stat("applied_index")
                         .equals(cluster.node(leader).stat("applied_index")));
     }
 
     @Test
-    void aJoinerCatchesUpUnderLoadAndFailsNoSend() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void newMemberCatchesUpUnderLoadWithoutFailedSends() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         try (Load filling = Load.on(cluster, List.of(0, 1, 2), 12, 0)) {
-            await().atMost(NodeProcess.SOON).until(() -> filling.count() >= WAITING);
+            await().atMost(NodeProcess.TIMEOUT).until(() -> filling.count() >= BACKLOG);
         }
         int raft = processes.freePort();
         NodeProcess joiner = processes.start("-id=node04 -dir=./tmp/node04 -raddr=localhost:%d -haddr=localhost:%d"
@@ -73,15 +76,15 @@ class LoadIT {
         joiner.awaitLine("node04 waits .*");
 
         try (Load load = Load.on(cluster, List.of(0, 1, 2), 6, 500)) {
-            long began = pass(Duration.ofSeconds(1));
+            long start = pause(Duration.ofSeconds(1));
             cluster.node(1).post("/join", "{\"id\":\"node04\",\"address\":\"localhost:" + raft + "\"}");
             await("node04 is a voter with little lag")
-                    .atMost(STRICT ? Duration.ofSeconds(15) : NodeProcess.SOON)
+                    .atMost(STRICT ? Duration.ofSeconds(15) : NodeProcess.TIMEOUT)
                     .pollInterval(Duration.ofMillis(50))
                     .until(() -> isVoterWithLittleLag(cluster.node(cluster.leader()), "node04"));
-            System.out.printf("the new node became a voter after %d ms%n", (System.nanoTime() - began) / 1_000_000);
+            System.out.printf("the new node became a voter after %d ms%n", (System.nanoTime() - start) / 1_000_000);
 
-            pass(Duration.ofSeconds(2));
+            pause(Duration.ofSeconds(2));
             assertThat(load.failed()).isZero();
         }
     }

@@ -20,10 +20,10 @@ class LostDirectoryIT {
     final Processes processes = new Processes();
 
     private void wipe(int node) throws IOException {
-        Processes.delete(processes.directory().resolve("tmp").resolve(SeedCluster.id(node)));
+        Processes.delete(processes.directory().resolve("tmp").resolve(ThreeNodeCluster.id(node)));
     }
 
-    private static List<String> sendMany(SeedCluster cluster) throws Exception {
+    private static List<String> sendMany(ThreeNodeCluster cluster) throws Exception {
         var sent = new ArrayList<String>();
         for (int i = 0; i < MESSAGES; i++) {
             assertThat(cluster.send(i % 3, "comment " + i).status()).isEqualTo(201);
@@ -33,8 +33,8 @@ class LostDirectoryIT {
     }
 
     @Test
-    void aFollowersLostDirectoryCostsNothingEvenIfTheLeaderDiesDuringItsCatchUp() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void wipedFollowerLosesNothingEvenIfLeaderDiesDuringCatchUp() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         List<String> sent = sendMany(cluster);
         cluster.node(1).kill();
         wipe(1);
@@ -44,22 +44,22 @@ class LostDirectoryIT {
         cluster.node(0).kill();
         cluster.start(0);
 
-        assertThat(cluster.awaitComplete().drain(1)).isEqualTo(sent);
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
 
     @Test
-    void theFirstLeadersLostDirectoryEndsItsLineWithAdvice() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void wipedBootstrapNodeExitsWithRemedy() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         String clusterId = cluster.node(0).stat("cluster");
         cluster.send(0, "kept");
         cluster.node(0).kill();
         wipe(0);
 
-        NodeProcess again = cluster.start(0);
+        NodeProcess restarted = cluster.start(0);
 
-        assertThat(again.awaitExit()).isEqualTo(1);
-        assertThat(again.err()).hasSize(1);
-        assertThat(again.err().get(0))
+        assertThat(restarted.awaitExit()).isEqualTo(1);
+        assertThat(restarted.err()).hasSize(1);
+        assertThat(restarted.err().get(0))
                 .matches(
                         "node01 belongs to cluster \\S+ \\(leader node0[23], localhost:\\d+\\) but \\./tmp/node01 is empty:"
                                 + " start it without -leader, with -paddr=localhost:\\d+");
@@ -72,13 +72,13 @@ class LostDirectoryIT {
     }
 
     @Test
-    void theAdviceWorks() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void suggestedRemedyWorks() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         cluster.send(0, "kept");
         cluster.node(0).kill();
         wipe(0);
 
-        cluster.start(0, cluster.lineWithout(0) + " -paddr=" + cluster.httpAddress(2));
+        cluster.start(0, cluster.baseCommandLine(0) + " -paddr=" + cluster.httpAddress(2));
 
         cluster.node(0).awaitLine("node01 is follower in cluster \\S+ \\(leader node0[23], 3 members\\)");
         assertThat(cluster.receive(0)).isEqualTo("kept");

@@ -28,7 +28,7 @@ class MainIT {
 
     @Test
     @Tag("slow")
-    void takesItsUsersLogbackConfiguration() throws Exception {
+    void usesCustomLogbackConfiguration() throws Exception {
         Files.writeString(processes.directory().resolve("logback.xml"), """
                 <configuration>
                   <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>mine: %msg%n</pattern></encoder></appender>
@@ -41,7 +41,7 @@ class MainIT {
 
     @Test
     @Tag("slow")
-    void saysThatALogbackConfigurationIsMissing() {
+    void reportsMissingLogbackConfiguration() {
         NodeProcess node = startWithLogback("logbak.xml").awaitLine("node01 is leader of cluster .*");
 
         assertThat(node.err())
@@ -53,13 +53,13 @@ class MainIT {
     /** By default the JVM would keep the memory that it used during startup. */
     @Test
     @Tag("campaign")
-    void anIdleNodeGivesMemoryBack() {
+    void idleNodeReleasesMemory() {
         NodeProcess node = processes.start("-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(processes.freePort(), processes.freePort()));
         Path status = Path.of("/proc", Long.toString(node.pid()), "status");
         assumeTrue(Files.exists(status), "only Linux reports the memory of a process");
 
-        await().atMost(NodeProcess.SOON)
+        await().atMost(NodeProcess.TIMEOUT)
                 .untilAsserted(() -> assertThat(Files.readAllLines(status))
                         .filteredOn(line -> line.startsWith("VmRSS:"))
                         .singleElement()

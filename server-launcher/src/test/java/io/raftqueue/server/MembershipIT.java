@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,15 +25,15 @@ class MembershipIT {
     }
 
     @Test
-    void aNodeWithoutFlagsWaitsAndIsBroughtInThroughAFollower() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void nodeWithoutFlagsWaitsAndIsAddedThroughFollower() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int raft = processes.freePort();
         NodeProcess fourth = start("-id=node04 -dir=./tmp/node04", raft);
         fourth.awaitLine("node04 waits to be joined: curl -X POST .*");
         assertThat(fourth.get("/stats").status()).isEqualTo(200);
         cluster.send(0, "before");
 
-        Answer joined = cluster.node(2).post("/join", joinBody("node04", "localhost:" + raft));
+        Response joined = cluster.node(2).post("/join", joinBody("node04", "localhost:" + raft));
         assertThat(joined.status()).as(joined.body()).isIn(201, 202);
         fourth.awaitLine("node04 is follower in cluster \\S+ \\(leader node0\\d, 4 members\\)");
 
@@ -46,37 +46,37 @@ class MembershipIT {
     }
 
     @Test
-    void whereNothingAnswersNothingChanges() throws Exception {
+    void joinOfUnreachableNodeChangesNothing() throws Exception {
         NodeProcess alone = start("-leader -id=node01 -dir=./tmp/node01", processes.freePort());
         alone.awaitLine("node01 is leader of cluster .*");
 
-        Answer refused = alone.post("/join", joinBody("node09", "localhost:" + processes.freePort()));
+        Response rejected = alone.post("/join", joinBody("node09", "localhost:" + processes.freePort()));
 
-        assertThat(refused.status()).as(refused.body()).isEqualTo(502);
-        assertThat(SeedCluster.voters(alone)).isEqualTo(1);
-        assertThat(alone.post("/send", SeedCluster.comment("x")).status()).isEqualTo(201);
+        assertThat(rejected.status()).as(rejected.body()).isEqualTo(502);
+        assertThat(ThreeNodeCluster.voters(alone)).isEqualTo(1);
+        assertThat(alone.post("/send", ThreeNodeCluster.comment("x")).status()).isEqualTo(201);
     }
 
     @Test
-    void aNodeOfAnotherClusterIsRefused() throws Exception {
+    void nodeOfAnotherClusterIsRejected() throws Exception {
         int raft = processes.freePort();
         NodeProcess one = start("-leader -id=node01 -dir=./tmp/node01", processes.freePort());
         NodeProcess other = start("-leader -id=node02 -dir=./tmp/node02", raft);
         one.awaitLine("node01 is leader of cluster .*");
         other.awaitLine("node02 is leader of cluster .*");
-        other.post("/send", SeedCluster.comment("of the other"));
+        other.post("/send", ThreeNodeCluster.comment("of the other"));
 
-        Answer refused = one.post("/join", joinBody("node02", "localhost:" + raft));
+        Response rejected = one.post("/join", joinBody("node02", "localhost:" + raft));
 
-        assertThat(refused.status()).as(refused.body()).isEqualTo(409);
-        assertThat(SeedCluster.voters(one)).isEqualTo(1);
-        assertThat(SeedCluster.voters(other)).isEqualTo(1);
+        assertThat(rejected.status()).as(rejected.body()).isEqualTo(409);
+        assertThat(ThreeNodeCluster.voters(one)).isEqualTo(1);
+        assertThat(ThreeNodeCluster.voters(other)).isEqualTo(1);
         assertThat(other.get("/recieve").body()).contains("of the other");
     }
 
     @Test
-    void aSecondBearerOfAnIdIsRefusedWhileTheFirstLives() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void duplicateIdIsRejectedWhileOriginalIsAlive() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
 
         NodeProcess second =
                 start("-id=node02 -dir=./tmp/impostor -paddr=" + cluster.httpAddress(0), processes.freePort());
@@ -89,7 +89,7 @@ class MembershipIT {
 
     @Test
     void aJoinerWaitsForTheClusterToComeUp() throws Exception {
-        var cluster = new SeedCluster(processes);
+        var cluster = new ThreeNodeCluster(processes);
         cluster.start(1)
                 .awaitLine("node02 has been waiting to join through localhost:\\d+ for \\d+ s: connection refused");
 
@@ -100,35 +100,35 @@ class MembershipIT {
 
     /** A node's own join retries must not undo a removal that happened after it joined. */
     @Test
-    void whoIsRemovedRightAfterItCameInStaysOut() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void nodeRemovedRightAfterJoiningStaysOut() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         start("-id=node04 -dir=./tmp/node04 -paddr=" + cluster.httpAddress(0), processes.freePort());
         await("four voters")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(2))
-                .until(() -> SeedCluster.voters(cluster.node(0)) == 4);
+                .until(() -> ThreeNodeCluster.voters(cluster.node(0)) == 4);
 
         assertThat(cluster.node(0).delete("/members/node04").status()).isEqualTo(204);
 
         await("three voters, permanently")
                 .during(Duration.ofSeconds(4))
-                .atMost(NodeProcess.SOON)
-                .until(() -> SeedCluster.voters(cluster.node(0)) == 3);
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> ThreeNodeCluster.voters(cluster.node(0)) == 3);
         assertThat(cluster.send(0, "without it").status()).isEqualTo(201);
     }
 
     @Test
-    void theLeaderCanBeRemovedAndTheOthersGoOn() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void clusterContinuesAfterLeaderIsRemoved() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         int other = (leader + 1) % 3;
 
         assertThat(cluster.node(other)
-                        .delete("/members/" + SeedCluster.id(leader))
+                        .delete("/members/" + ThreeNodeCluster.id(leader))
                         .status())
                 .isBetween(200, 299);
 
-        await().atMost(NodeProcess.SOON).until(() -> SeedCluster.voters(cluster.node(other)) == 2);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> ThreeNodeCluster.voters(cluster.node(other)) == 2);
         assertThat(cluster.send(other, "without it").status()).isEqualTo(201);
     }
 }

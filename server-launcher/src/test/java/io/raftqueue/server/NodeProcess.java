@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,13 +27,13 @@ import java.util.regex.Pattern;
 /** The packaged jar running as a separate process, which a test can observe, freeze and kill. */
 public final class NodeProcess implements AutoCloseable {
     /** Default timeout. What usually takes a second or two can take this long on a busy machine. */
-    public static final Duration SOON = Duration.ofSeconds(90);
+    public static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     static final String JAVA =
             Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
     /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds. */
-    private static final Pattern OF_A_SLOW_MACHINE = Pattern.compile(
+    private static final Pattern SLOW_MACHINE_WARNING = Pattern.compile(
             ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed).*");
 
     private final Process process;
@@ -41,13 +41,13 @@ public final class NodeProcess implements AutoCloseable {
     private final List<String> out = new CopyOnWriteArrayList<>();
     private final List<String> err = new CopyOnWriteArrayList<>();
     private final List<Thread> readers = new ArrayList<>();
-    private final NodeClient client = new NodeClient(SOON);
-    private final Optional<String> door;
+    private final NodeClient client = new NodeClient(TIMEOUT);
+    private final Optional<String> endpoint;
 
-    private NodeProcess(Process process, String commandLine, Optional<String> door) {
+    private NodeProcess(Process process, String commandLine, Optional<String> endpoint) {
         this.process = process;
         this.commandLine = commandLine;
-        this.door = door;
+        this.endpoint = endpoint;
         read(process.getInputStream(), out);
         read(process.getErrorStream(), err);
     }
@@ -75,7 +75,7 @@ public final class NodeProcess implements AutoCloseable {
         var command = new ArrayList<>(launch.prefix());
         command.addAll(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Xmx256m"));
         if (launch.program().equals(Launch.plain().program())) {
-            command.addAll(StoredClasses.FLAGS);
+            command.addAll(CdsArchive.FLAGS);
         }
         command.addAll(launch.jvmFlags());
         command.addAll(launch.program());
@@ -86,7 +86,7 @@ public final class NodeProcess implements AutoCloseable {
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTQUEUE_"));
         builder.environment().putAll(launch.environment());
         try {
-            return new NodeProcess(builder.start(), commandLine, launch.door());
+            return new NodeProcess(builder.start(), commandLine, launch.endpoint());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -116,9 +116,9 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /** Returns the lines of stderr, except audit lines and warnings caused only by a slow machine. */
-    List<String> complaints() {
+    List<String> warnings() {
         return err.stream()
-                .filter(line -> !OF_A_SLOW_MACHINE.matcher(line).matches())
+                .filter(line -> !SLOW_MACHINE_WARNING.matcher(line).matches())
                 .filter(line -> !line.contains(" AUDIT ")) // records client actions, not problems
                 .toList();
     }
@@ -134,7 +134,7 @@ public final class NodeProcess implements AutoCloseable {
     /** Waits for a line of stdout that fully matches the regular expression. */
     public NodeProcess awaitLine(String regex) {
         Pattern pattern = Pattern.compile(regex);
-        await(regex).atMost(SOON).pollInterval(Duration.ofMillis(10)).until(() -> {
+        await(regex).atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
             if (!process.isAlive() && !anyMatches(pattern)) {
                 throw new AssertionError("exited before it printed '" + regex + "': " + this);
             }
@@ -148,7 +148,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     int awaitExit() throws InterruptedException {
-        return awaitExit(SOON);
+        return awaitExit(TIMEOUT);
     }
 
     /** Waits until the process has exited and all its output has been read. */
@@ -157,14 +157,14 @@ public final class NodeProcess implements AutoCloseable {
                 .as("exited within %s: %s", atMost, this)
                 .isTrue();
         for (Thread reader : readers) {
-            reader.join(SOON.toMillis());
+            reader.join(TIMEOUT.toMillis());
         }
         return process.exitValue();
     }
 
     /** Sends SIGTERM and returns the exit code. */
     public int terminate() throws InterruptedException {
-        return terminate(SOON);
+        return terminate(TIMEOUT);
     }
 
     public int terminate(Duration atMost) throws InterruptedException {
@@ -212,8 +212,8 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     private HostPort http() {
-        String address = door.or(() -> flag("-haddr=")).orElse(Settings.DEFAULT_HADDR);
-        return HostPort.parse(address, HostPort.Use.TO_REACH);
+        String address = endpoint.or(() -> flag("-haddr=")).orElse(Settings.DEFAULT_HADDR);
+        return HostPort.parse(address, HostPort.Use.CONNECT);
     }
 
     private Optional<String> flag(String prefix) {
@@ -223,15 +223,15 @@ public final class NodeProcess implements AutoCloseable {
                 .findFirst();
     }
 
-    Answer get(String path) throws IOException, InterruptedException {
+    Response get(String path) throws IOException, InterruptedException {
         return client.get(http(), path);
     }
 
-    Answer post(String path, String body) throws IOException, InterruptedException {
+    Response post(String path, String body) throws IOException, InterruptedException {
         return client.post(http(), path, body);
     }
 
-    Answer delete(String path) throws IOException, InterruptedException {
+    Response delete(String path) throws IOException, InterruptedException {
         return client.delete(http(), path);
     }
 

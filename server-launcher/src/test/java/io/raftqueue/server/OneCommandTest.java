@@ -12,12 +12,13 @@ import picocli.CommandLine;
 
 class OneCommandTest {
     @Test
-    void aNodeReadsNoOtherCommandAndTakesFlagsFromAFile(@TempDir Path folder) throws IOException {
-        String[] typed = {"@" + Files.writeString(folder.resolve("node01.flags"), "-leader\n-id=node01\n")};
+    void nodeLoadsNoSubcommandsAndReadsFlagsFromFile(@TempDir Path directory) throws IOException {
+        String[] arguments = {"@" + Files.writeString(directory.resolve("node01.flags"), "-leader\n-id=node01\n")};
 
-        CommandLine queue = OneCommand.of(typed, Map.of());
+        CommandLine queue = SingleCommandLine.of(arguments, Map.of());
 
         assertThat(queue.getSubcommands()).isEmpty();
-        assertThat(queue.parseArgs(typed).matchedOption("-id").stringValues()).containsExactly("node01");
+        assertThat(queue.parseArgs(arguments).matchedOption("-id").stringValues())
+                .containsExactly("node01");
     }
 }

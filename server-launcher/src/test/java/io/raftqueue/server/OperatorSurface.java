@@ -104,7 +104,7 @@ final class OperatorSurface {
             "POST /snapshot");
 
     /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
-    private static final Map<String, String> WRONG = Map.of(
+    private static final Map<String, String> INVALID_VALUES = Map.of(
             "-leader", "maybe",
             "-raddr", "here",
             "-haddr", "here",
@@ -147,8 +147,8 @@ final class OperatorSurface {
 
     private void commandLines() throws Exception {
         var flags = new TreeSet<String>();
-        ended("-V", Map.of());
-        for (String line : ended("-h", Map.of()).out()) {
+        runToExit("-V", Map.of());
+        for (String line : runToExit("-h", Map.of()).out()) {
             Matcher flag = FLAG.matcher(line);
             if (flag.matches()) {
                 flags.add(flag.group(1));
@@ -160,12 +160,12 @@ final class OperatorSurface {
             }
         }
         subcommands();
-        ended("", Map.of());
-        ended("-id=node01 -colour=red", Map.of());
-        ended("status localhost:" + FreePorts.one(), Map.of());
+        runToExit("", Map.of());
+        runToExit("-id=node01 -colour=red", Map.of());
+        runToExit("status localhost:" + FreePorts.one(), Map.of());
         for (String flag : flags) {
-            if (WRONG.containsKey(flag)) {
-                ended("-id=node01", Map.of(variable(flag), WRONG.get(flag)));
+            if (INVALID_VALUES.containsKey(flag)) {
+                runToExit("-id=node01", Map.of(variable(flag), INVALID_VALUES.get(flag)));
             }
         }
     }
@@ -196,12 +196,12 @@ final class OperatorSurface {
         return "RAFTQUEUE_" + flag.substring(1).toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
-    private NodeProcess ended(String commandLine, Map<String, String> environment) throws Exception {
+    private NodeProcess runToExit(String commandLine, Map<String, String> environment) throws Exception {
         try (var process = NodeProcess.start(directory, commandLine, environment)) {
             int code = process.awaitExit();
-            String said = commandLine.replaceAll("localhost:\\d+", "HOST:PORT");
-            lines.add(
-                    "exit code " + code + " of: queue " + said + (environment.isEmpty() ? "" : " with " + environment));
+            String normalized = commandLine.replaceAll("localhost:\\d+", "HOST:PORT");
+            lines.add("exit code " + code + " of: queue " + normalized
+                    + (environment.isEmpty() ? "" : " with " + environment));
             return process;
         }
     }
@@ -228,13 +228,13 @@ final class OperatorSurface {
             beans(jmx);
             metrics(send("GET", "/metrics", "").body());
             routes(JSON.readTree(send("GET", "/openapi.json", "").body()));
-            ended("status " + http, Map.of());
-            answers();
+            runToExit("status " + http, Map.of());
+            responses();
             lines.add("exit code " + node.terminate() + " after SIGTERM");
         }
-        ended("log verify data", Map.of());
-        ended("log dump data", Map.of());
-        ended("log verify nowhere", Map.of());
+        runToExit("log verify data", Map.of());
+        runToExit("log dump data", Map.of());
+        runToExit("log verify nowhere", Map.of());
     }
 
     private HttpResponse<String> send(String method, String path, String body)
@@ -247,22 +247,22 @@ final class OperatorSurface {
                 BodyHandlers.ofString());
     }
 
-    private void answers() throws IOException, InterruptedException {
+    private void responses() throws IOException, InterruptedException {
         String receipt = "none";
         String id = "0";
         for (int i = 0; i < REQUESTS.size(); i++) {
             String[] words = REQUESTS.get(i).split(" ", 3);
             String body = words.length < 3 ? "" : words[2].replace("{receipt}", receipt);
-            HttpResponse<String> answer =
+            HttpResponse<String> response =
                     send(words[0], words[1].replace("{receipt}", receipt).replace("{id}", id), body);
             String request = "request %02d %s is answered ".formatted(i + 1, REQUESTS.get(i));
-            lines.add(request + answer.statusCode());
-            answer.headers()
+            lines.add(request + response.statusCode());
+            response.headers()
                     .firstValue("Content-Type")
                     .ifPresent(type -> lines.add(request + "with Content-Type " + type));
-            answer.headers().firstValue("Message-Id").ifPresent(given -> lines.add(request + "with Message-Id"));
-            if (answer.headers().firstValue("Content-Type").orElse("").contains("json")) {
-                JsonNode json = JSON.readTree(answer.body());
+            response.headers().firstValue("Message-Id").ifPresent(declared -> lines.add(request + "with Message-Id"));
+            if (response.headers().firstValue("Content-Type").orElse("").contains("json")) {
+                JsonNode json = JSON.readTree(response.body());
                 fields(json, "", request);
                 receipt = json.at("/messages/0/receipt").asText(receipt);
                 id = json.path("id").asText(id);
@@ -285,17 +285,17 @@ final class OperatorSurface {
 
     private void routes(JsonNode description) {
         description.path("paths").properties().forEach(path -> {
-            String general = path.getKey().replaceAll("\\{[^}]*}", "{}");
+            String template = path.getKey().replaceAll("\\{[^}]*}", "{}");
             path.getValue().properties().forEach(operation -> {
                 if (!operation.getKey().equals("parameters")) {
-                    String route = "route " + operation.getKey().toUpperCase(Locale.ROOT) + " " + general;
+                    String route = "route " + operation.getKey().toUpperCase(Locale.ROOT) + " " + template;
                     lines.add(route);
                     Stream.of(path.getValue(), operation.getValue())
-                            .forEach(where -> where.path("parameters").forEach(given -> {
-                                JsonNode parameter = given.has("$ref")
+                            .forEach(owner -> owner.path("parameters").forEach(declared -> {
+                                JsonNode parameter = declared.has("$ref")
                                         ? description.at(
-                                                given.get("$ref").asText().substring(1))
-                                        : given;
+                                                declared.get("$ref").asText().substring(1))
+                                        : declared;
                                 if (!parameter.path("in").asText().equals("path")) {
                                     lines.add(route + " takes "
                                             + parameter.path("name").asText() + " in its "
@@ -349,24 +349,24 @@ final class OperatorSurface {
             type(operation, bean + operation.getName() + "(" + types + ") returns ");
         });
         Stream.of(info.getNotifications())
-                .flatMap(told -> Stream.of(told.getNotifTypes()))
+                .flatMap(notification -> Stream.of(notification.getNotifTypes()))
                 .forEach(type -> lines.add(bean + "notifies " + type));
     }
 
-    private void type(MBeanFeatureInfo feature, String of) {
-        type((OpenType<?>) feature.getDescriptor().getFieldValue("openType"), of);
+    private void type(MBeanFeatureInfo feature, String prefix) {
+        type((OpenType<?>) feature.getDescriptor().getFieldValue("openType"), prefix);
     }
 
     /** Records each column separately, because rows may gain columns. */
-    private void type(OpenType<?> type, String of) {
+    private void type(OpenType<?> type, String prefix) {
         if (type instanceof ArrayType<?> array && !array.isPrimitiveArray()) {
-            type(array.getElementOpenType(), of + "an array of ");
+            type(array.getElementOpenType(), prefix + "an array of ");
         } else if (type instanceof TabularType table) {
-            type(table.getRowType(), of + "a table of ");
+            type(table.getRowType(), prefix + "a table of ");
         } else if (type instanceof CompositeType row) {
-            row.keySet().forEach(column -> type(row.getType(column), of + "rows with " + column + ", "));
+            row.keySet().forEach(column -> type(row.getType(column), prefix + "rows with " + column + ", "));
         } else {
-            lines.add(of + type.getClassName());
+            lines.add(prefix + type.getClassName());
         }
     }
 }

@@ -27,15 +27,16 @@ import org.junit.jupiter.api.io.TempDir;
  * prints the output shown on the page. The build and the demo are skipped; DemoIT covers the demo.
  */
 class PagesIT {
-    private static final Duration LONGEST = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /**
      * Output that varies between runs: times, terms, cluster ids, hashes, and the number of entries an election takes.
      */
-    private static final Pattern CHANGES = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z|(?<=cluster )[0-9a-f]+"
-            + "|(?<=term )\\d+|[\\d.]+m?s\\b"
-            + "|(?<=\"(?:cluster|last_contact|term|last_log_term|state_hash|receipt|applied_index|commit_index|last_log_index"
-            + "|latest_configuration_index|state_hash_index)\":\")[^\"]+");
+    private static final Pattern VARIABLE_OUTPUT =
+            Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z|(?<=cluster )[0-9a-f]+"
+                    + "|(?<=term )\\d+|[\\d.]+m?s\\b"
+                    + "|(?<=\"(?:cluster|last_contact|term|last_log_term|state_hash|receipt|applied_index|commit_index|last_log_index"
+                    + "|latest_configuration_index|state_hash_index)\":\")[^\"]+");
 
     /** The order matters: each page continues with the cluster that the previous ones leave. */
     private static final List<String> PAGES = List.of(
@@ -53,7 +54,7 @@ class PagesIT {
     private static final Pattern RECEIPT = Pattern.compile("(?<=\"receipt\":\")[^\"]+");
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private final FreeAddresses addresses = new FreeAddresses();
     private final List<Terminal> terminals = new ArrayList<>();
@@ -82,7 +83,7 @@ class PagesIT {
     }
 
     @AfterEach
-    void endAll() throws Exception {
+    void killAll() throws Exception {
         for (Terminal terminal : terminals) {
             Stream.concat(
                             terminal.process().descendants(),
@@ -95,20 +96,20 @@ class PagesIT {
     @Test
     @Tag("slow")
     void everyCommandDoesWhatThePagesShow() throws Exception {
-        Path jar = Files.createDirectories(folder.resolve("server-launcher/target"))
+        Path jar = Files.createDirectories(directory.resolve("server-launcher/target"))
                 .resolve("queue.jar");
         Files.copy(Path.of(System.getProperty("queue.jar")), jar);
-        Files.copy(Path.of("queue"), folder.resolve("server-launcher/queue"), StandardCopyOption.COPY_ATTRIBUTES);
-        Files.writeString(folder.resolve(".curlrc"), "silent\nshow-error\nfail\n");
-        Files.writeString(folder.resolve("exports"), "");
-        Path java = Files.createDirectories(folder.resolve("java/bin")).resolve("java");
+        Files.copy(Path.of("queue"), directory.resolve("server-launcher/queue"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.writeString(directory.resolve(".curlrc"), "silent\nshow-error\nfail\n");
+        Files.writeString(directory.resolve("exports"), "");
+        Path java = Files.createDirectories(directory.resolve("java/bin")).resolve("java");
         // As in NodeProcess: otherwise JIT compilation takes half of a short run.
         Files.writeString(
                 java,
                 "#!/bin/sh\nexec '%s/bin/java' -XX:TieredStopAtLevel=1 \"$@\"\n"
                         .formatted(System.getProperty("java.home")));
         assertThat(java.toFile().setExecutable(true)).isTrue();
-        Files.writeString(folder.resolve("logback.xml"), """
+        Files.writeString(directory.resolve("logback.xml"), """
                 <configuration>
                   <appender name="out" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%msg%n</pattern></encoder></appender>
                   <root level="INFO"><appender-ref ref="out"/></root>
@@ -119,7 +120,8 @@ class PagesIT {
             paste(Page.of(page));
         }
 
-        assertThat(terminals.stream().filter(each -> each.process().isAlive())).hasSize(6);
+        assertThat(terminals.stream().filter(terminal -> terminal.process().isAlive()))
+                .hasSize(6);
     }
 
     @Test
@@ -138,11 +140,11 @@ class PagesIT {
                 for (String command : block.text().replace("\\\n", "").split("\n")) {
                     printed = paste(command);
                 }
-                if (!block.shows().isEmpty()) {
-                    assertThat(shape(printed)).as("%s", block).isEqualTo(shape(block.shows()));
-                    readReceipt(printed, block.shows());
+                if (!block.output().isEmpty()) {
+                    assertThat(normalize(printed)).as("%s", block).isEqualTo(normalize(block.output()));
+                    readReceipt(printed, block.output());
                 }
-            } else if (block.language().isEmpty() && page.toString().equals("README.md") && !block.isShown()) {
+            } else if (block.language().isEmpty() && page.toString().equals("README.md") && !block.isOutput()) {
                 awaitLines(block);
             }
         }
@@ -150,11 +152,11 @@ class PagesIT {
 
     /** Waits until a running node has printed the lines of the block. */
     private void awaitLines(Page.Block block) {
-        for (String line : shape(block.text()).split("\n")) {
-            await("a node that prints: " + line).atMost(LONGEST).until(() -> {
+        for (String line : normalize(block.text()).split("\n")) {
+            await("a node that prints: " + line).atMost(TIMEOUT).until(() -> {
                 var printed = new StringBuilder();
                 for (Terminal terminal : terminals) {
-                    printed.append(shape(terminal.printed())).append('\n');
+                    printed.append(normalize(terminal.printed())).append('\n');
                 }
                 return printed.toString().contains(line + "\n");
             });
@@ -162,11 +164,11 @@ class PagesIT {
     }
 
     private void readReceipt(String printed, String shown) {
-        var inThePage = RECEIPT.matcher(shown);
-        var here = RECEIPT.matcher(printed);
-        if (inThePage.find() && here.find()) {
-            shownReceipt = inThePage.group();
-            receipt = here.group();
+        var shownMatch = RECEIPT.matcher(shown);
+        var actualMatch = RECEIPT.matcher(printed);
+        if (shownMatch.find() && actualMatch.find()) {
+            shownReceipt = shownMatch.group();
+            receipt = actualMatch.group();
         }
     }
 
@@ -176,19 +178,19 @@ class PagesIT {
             return "";
         }
         if (line.startsWith("export ")) {
-            Files.writeString(folder.resolve("exports"), addresses.free(line) + "\n", StandardOpenOption.APPEND);
+            Files.writeString(directory.resolve("exports"), addresses.free(line) + "\n", StandardOpenOption.APPEND);
             return "";
         }
         String command = addresses.free(line.replace(shownReceipt, receipt));
-        Path output = folder.resolve("terminal" + terminals.size());
+        Path output = directory.resolve("terminal" + terminals.size());
         var builder = new ProcessBuilder("sh", "-c", ". ./exports; " + command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        builder.environment().putAll(surroundings(command));
+        builder.environment().putAll(environmentFor(command));
         var terminal = new Terminal(command, builder.start(), output);
         terminals.add(terminal);
-        await(line).atMost(LONGEST).until(() -> !terminal.process().isAlive() || terminal.isNode());
+        await(line).atMost(TIMEOUT).until(() -> !terminal.process().isAlive() || terminal.isNode());
         if (!terminal.process().isAlive()) {
             assertThat(terminal.process().exitValue()).as("%s", terminal).isZero();
         }
@@ -196,14 +198,14 @@ class PagesIT {
     }
 
     /** Returns a separate directory and addresses for each node, which would otherwise all share the defaults. */
-    private Map<String, String> surroundings(String command) {
+    private Map<String, String> environmentFor(String command) {
         String number = Integer.toString(terminals.size());
         Map<String, String> all = new HashMap<>(Map.of(
-                "HOME", folder.toString(),
+                "HOME", directory.toString(),
                 "XDG_CACHE_HOME", "/dev/null", // disables background archiving, which would outlive the test
-                "JAVA_HOME", folder.resolve("java").toString(),
-                "PATH", folder.resolve("java/bin") + ":" + System.getenv("PATH"),
-                "RAFTQUEUE_DIR", folder.resolve("data" + number).toString()));
+                "JAVA_HOME", directory.resolve("java").toString(),
+                "PATH", directory.resolve("java/bin") + ":" + System.getenv("PATH"),
+                "RAFTQUEUE_DIR", directory.resolve("data" + number).toString()));
         if (!command.contains("-members=")) {
             all.put("RAFTQUEUE_RADDR", new FreeAddresses().free("localhost:3001"));
         }
@@ -211,8 +213,9 @@ class PagesIT {
         return all;
     }
 
-    private String shape(String text) {
-        return CHANGES.matcher(addresses.asInThePage(text))
+    private String normalize(String text) {
+        return VARIABLE_OUTPUT
+                .matcher(addresses.restore(text))
                 .replaceAll("~")
                 .replaceAll(" +", " ")
                 .strip();

@@ -24,17 +24,17 @@ class PartitionIT {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 1);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
     /** How many seconds each round's partition lasts after the failover. */
-    private static final int[] LASTING = {3, 15, 7, 1, 20, 2, 10, 5, 1, 60};
+    private static final int[] PARTITION_SECONDS = {3, 15, 7, 1, 20, 2, 10, 5, 1, 60};
 
     @RegisterExtension
     final Processes processes = new Processes();
 
     @Test
-    void theOthersGoOnAndTheHealedOneHoldsEverything() throws Exception {
+    void majorityFailsOverAndOldLeaderCatchesUp() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
-            var cluster = new SeedCluster(processes, lab).startAll();
-            var goingOn = new Timings();
+            var cluster = new ThreeNodeCluster(processes, lab).startAll();
+            var failover = new Timings();
             var healing = new Timings();
             List<String> sent = new ArrayList<>();
 
@@ -44,34 +44,34 @@ class PartitionIT {
                 long cut = System.nanoTime();
                 sent.add("cut " + round);
                 sendUntilAcknowledged(cluster, (leader + 1 + round % 2) % 3, "cut " + round);
-                goingOn.addSince(cut);
-                new CountDownLatch(1).await(LASTING[round % LASTING.length], TimeUnit.SECONDS);
+                failover.addSince(cut);
+                new CountDownLatch(1).await(PARTITION_SECONDS[round % PARTITION_SECONDS.length], TimeUnit.SECONDS);
 
                 sent.add("still cut " + round);
                 sendUntilAcknowledged(cluster, (leader + 1) % 3, "still cut " + round);
                 lab.heal();
                 long healed = System.nanoTime();
-                awaitEverythingAt(cluster, leader);
+                awaitCaughtUp(cluster, leader);
                 healing.addSince(healed);
-                System.out.printf("partition of the leader, round %d: %s; healed: %s%n", round, goingOn, healing);
+                System.out.printf("partition of the leader, round %d: %s; healed: %s%n", round, failover, healing);
             }
 
             assertThat(cluster.drain(cluster.leader())).isEqualTo(sent);
-            assertThat(goingOn.max()).as("failover").isLessThanOrEqualTo(STRICT ? 3_000 : 60_000);
+            assertThat(failover.max()).as("failover").isLessThanOrEqualTo(STRICT ? 3_000 : 60_000);
             assertThat(healing.max()).as("healed").isLessThanOrEqualTo(STRICT ? 5_000 : 60_000);
         }
     }
 
-    private static void sendUntilAcknowledged(SeedCluster cluster, int node, String content) throws Exception {
+    private static void sendUntilAcknowledged(ThreeNodeCluster cluster, int node, String content) throws Exception {
         assertThat(cluster.send(node, content).status()).as(content).isEqualTo(201);
     }
 
     /** Waits until the healed node follows the new leader and has applied what was committed in the meantime. */
-    private static void awaitEverythingAt(SeedCluster cluster, int healed) throws Exception {
+    private static void awaitCaughtUp(ThreeNodeCluster cluster, int healed) throws Exception {
         int other = (healed + 1) % 3;
         long committed = Long.parseLong(cluster.node(other).stat("commit_index"));
         await("the healed node follows and has caught up")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> cluster.node(healed).stat("state").equals("Follower")
                         && cluster.node(healed)

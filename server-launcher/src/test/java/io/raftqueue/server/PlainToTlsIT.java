@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PlainToTlsIT {
     private static final int NODES = 3;
     private static final int SENDERS = 3;
-    private static final int AT_LEAST_A_NODE = 20;
+    private static final int MIN_SENDS_PER_RESTART = 20;
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -66,7 +66,7 @@ class PlainToTlsIT {
         NodeClient plain = client.get();
         var secure = new NodeClient(
                 Duration.ofSeconds(10),
-                new Login(
+                new ClientCredentials(
                         processes.directory().resolve("certs/ca.pem"),
                         token.out().get(0)));
         List<Thread> senders = IntStream.range(0, SENDERS)
@@ -90,8 +90,8 @@ class PlainToTlsIT {
         }
 
         assertThat(failures).isEmpty();
-        await("equal state").atMost(NodeProcess.SOON).until(this::haveEqualState);
-        assertThat(received()).containsExactlyElementsOf(stored);
+        await("equal state").atMost(NodeProcess.TIMEOUT).until(this::haveEqualState);
+        assertThat(drain()).containsExactlyElementsOf(stored);
     }
 
     private static String id(int node) {
@@ -110,12 +110,14 @@ class PlainToTlsIT {
             start(node, protection);
             awaitReady();
             int before = stored.size();
-            await("sends continue").atMost(NodeProcess.SOON).until(() -> stored.size() >= before + AT_LEAST_A_NODE);
+            await("sends continue")
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(() -> stored.size() >= before + MIN_SENDS_PER_RESTART);
         }
     }
 
     private void awaitReady() {
-        await("all ready").atMost(NodeProcess.SOON).until(() -> {
+        await("all ready").atMost(NodeProcess.TIMEOUT).until(() -> {
             for (HostPort node : http) {
                 try {
                     if (client.get().get(node, "/readyz").status() != 200) {
@@ -134,21 +136,21 @@ class PlainToTlsIT {
         try {
             while (!done) {
                 int number = numbers.incrementAndGet();
-                long end = System.nanoTime() + NodeProcess.SOON.toNanos();
-                String answer = "none";
-                for (int node = sender; !answer.startsWith("201"); node++) {
+                long end = System.nanoTime() + NodeProcess.TIMEOUT.toNanos();
+                String result = "none";
+                for (int node = sender; !result.startsWith("201"); node++) {
                     try {
-                        NodeClient.Answer given = client.get()
+                        NodeClient.Response response = client.get()
                                 .post(
                                         http.get(node % NODES),
                                         "/queues/orders/messages:batch",
                                         "{\"messages\":[{\"payload\":%d,\"key\":\"%d\"}]}".formatted(number, number));
-                        answer = given.status() + " " + given.body();
+                        result = response.status() + " " + response.body();
                     } catch (IOException e) {
-                        answer = NodeClient.reason(e);
+                        result = NodeClient.reason(e);
                     }
                     if (System.nanoTime() - end > 0) {
-                        failures.add(number + ": " + answer);
+                        failures.add(number + ": " + result);
                         return;
                     }
                 }
@@ -169,15 +171,15 @@ class PlainToTlsIT {
         return states.size() == 1;
     }
 
-    private List<Integer> received() throws Exception {
+    private List<Integer> drain() throws Exception {
         var all = new ArrayList<Integer>();
         while (true) {
-            NodeClient.Answer answer = client.get().post(http.get(0), "/queues/orders/receive?max=100", "");
-            if (answer.status() == 204) {
+            NodeClient.Response result = client.get().post(http.get(0), "/queues/orders/receive?max=100", "");
+            if (result.status() == 204) {
                 Collections.sort(all);
                 return all;
             }
-            answer.json()
+            result.json()
                     .path("messages")
                     .forEach(message -> all.add(message.path("payload").asInt()));
         }

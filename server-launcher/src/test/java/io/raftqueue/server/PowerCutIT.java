@@ -42,10 +42,10 @@ class PowerCutIT {
     @Test
     void everyNodeStartsAndNothingAcknowledgedIsLost() throws Exception {
         Prerequisites.require(LoopDisk.isAvailable(), "root, loop devices and python3");
-        var cluster = new SeedCluster(processes);
+        var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
-            Path image = processes.directory().resolve(SeedCluster.id(node) + ".img");
-            disks.add(processes.own(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
+            Path image = processes.directory().resolve(ThreeNodeCluster.id(node) + ".img");
+            disks.add(processes.register(LoopDisk.mount(image, cluster.directory(node), MEGABYTES)));
         }
         cluster.startAll();
         var clients = CheckedClients.start(cluster, 3, 5);
@@ -56,9 +56,9 @@ class PowerCutIT {
                 int rate = awaitRate(clients);
                 long before = clients.acknowledged();
                 cut(cluster, victims);
-                startAgain(cluster, victims);
+                restart(cluster, victims);
                 await("sends resume after cut %d of %s (seed %d)".formatted(cut + 1, victims, SEED))
-                        .atMost(NodeProcess.SOON)
+                        .atMost(NodeProcess.TIMEOUT)
                         .until(() -> clients.acknowledged() > before + RATE);
                 System.out.printf(
                         "cut %d of nodes %s at %d acks/s%s; %s%n",
@@ -71,14 +71,14 @@ class PowerCutIT {
         } finally {
             clients.stop();
         }
-        assertThat(clients.verdictsAfterDraining(random.nextInt(3)))
+        assertThat(clients.drainAndCheck(random.nextInt(3)))
                 .as("%s, seed %d", clients, SEED)
                 .isEmpty();
-        System.out.println("after draining: " + clients + "; " + clients.account());
+        System.out.println("after draining: " + clients + "; " + clients.describeMissing());
     }
 
     /** Cycles through one follower, all three nodes, and the leader. */
-    private List<Integer> victims(int cut, SeedCluster cluster) {
+    private List<Integer> victims(int cut, ThreeNodeCluster cluster) {
         int leader = cluster.leader();
         return switch (cut % 3) {
             case 0 -> List.of((leader + 1 + random.nextInt(2)) % 3);
@@ -88,37 +88,37 @@ class PowerCutIT {
     }
 
     /** Takes a snapshot on every node, then waits 5 to 8 seconds, during which segments are deleted. */
-    private long snapshots(SeedCluster cluster) throws IOException, InterruptedException {
+    private long snapshots(ThreeNodeCluster cluster) throws IOException, InterruptedException {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
         }
         long millis = 5_000 + random.nextInt(3_000);
-        pass(millis);
+        pause(millis);
         return millis;
     }
 
-    private static void pass(long millis) throws InterruptedException {
+    private static void pause(long millis) throws InterruptedException {
         new CountDownLatch(1).await(millis, TimeUnit.MILLISECONDS);
     }
 
     private int awaitRate(CheckedClients clients) throws InterruptedException {
-        pass(random.nextInt(1_000));
+        pause(random.nextInt(1_000));
         return await("%d acknowledged sends a second (seed %d)".formatted(RATE, SEED))
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(20))
                 .until(clients::acknowledgedPerSecond, rate -> rate >= RATE);
     }
 
     /** Cuts the disks at the same instant. The processes may run a moment longer and see the errors. */
-    private void cut(SeedCluster cluster, List<Integer> victims) throws IOException, InterruptedException {
+    private void cut(ThreeNodeCluster cluster, List<Integer> victims) throws IOException, InterruptedException {
         LoopDisk.cut(victims.stream().map(disks::get).toList());
-        pass(random.nextBoolean() ? 0 : random.nextInt(300));
+        pause(random.nextBoolean() ? 0 : random.nextInt(300));
         for (int victim : victims) {
             cluster.node(victim).kill();
         }
     }
 
-    private void startAgain(SeedCluster cluster, List<Integer> victims) {
+    private void restart(ThreeNodeCluster cluster, List<Integer> victims) {
         for (int victim : victims) {
             try {
                 disks.get(victim).unmount();
@@ -128,10 +128,10 @@ class PowerCutIT {
             }
             cluster.start(victim);
         }
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         for (int victim : victims) {
             assertThat(cluster.node(victim).isAlive())
-                    .as("%s starts (seed %d): %s", SeedCluster.id(victim), SEED, cluster.node(victim))
+                    .as("%s starts (seed %d): %s", ThreeNodeCluster.id(victim), SEED, cluster.node(victim))
                     .isTrue();
         }
     }

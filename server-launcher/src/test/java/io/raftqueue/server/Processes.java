@@ -22,8 +22,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 final class Processes implements BeforeEachCallback, AfterEachCallback {
     private final List<NodeProcess> started = new ArrayList<>();
-    private final List<Closeable> belongings = new ArrayList<>();
-    private final Thread onExit = new Thread(this::endOnExit, "processes-exit");
+    private final List<Closeable> resources = new ArrayList<>();
+    private final Thread onExit = new Thread(this::cleanUpOnExit, "processes-exit");
     private Path directory = Path.of(".");
 
     @Override
@@ -73,9 +73,9 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
     }
 
     /** Registers a resource to close after the processes have exited and before their working directory is deleted. */
-    <T extends Closeable> T own(T belonging) {
-        belongings.add(belonging);
-        return belonging;
+    <T extends Closeable> T register(T resource) {
+        resources.add(resource);
+        return resource;
     }
 
     @Override
@@ -84,22 +84,22 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
             System.err.println("Output of the processes of " + context.getDisplayName() + ":");
             started.forEach(System.err::println);
         }
-        end();
+        cleanUp();
         Runtime.getRuntime().removeShutdownHook(onExit);
     }
 
-    private synchronized void end() throws IOException {
+    private synchronized void cleanUp() throws IOException {
         started.forEach(NodeProcess::close);
-        for (Closeable belonging : belongings) {
-            belonging.close();
+        for (Closeable resource : resources) {
+            resource.close();
         }
         delete(directory);
     }
 
     /** Also cleans up after an interrupted test. */
-    private void endOnExit() {
+    private void cleanUpOnExit() {
         try {
-            end();
+            cleanUp();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

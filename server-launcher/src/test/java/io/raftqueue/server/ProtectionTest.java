@@ -3,7 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.TestAuthority;
@@ -39,7 +39,7 @@ class ProtectionTest {
     @CsvSource({"UTF-8,''", "UTF-8,\ufeff", "UTF-16LE,\ufeff", "UTF-8,quotes"})
     void aTokenIsReadInAnyEncoding(String charset, String before) throws IOException {
         String text = before.equals("quotes") ? "\"rq_abc\"\r\n" : before + "rq_abc\r\n";
-        var flags = new Login.Flags();
+        var flags = new ClientCredentials.Flags();
         flags.tokenFile = Files.write(directory.resolve("ops.token"), text.getBytes(Charset.forName(charset)))
                 .toString();
         assertThat(flags.read(Map.of(), null).token()).isEqualTo("rq_abc");
@@ -50,13 +50,13 @@ class ProtectionTest {
     void aCaIsReadInAnyEncoding() throws Exception {
         String text = "friendlyName: B\u00fcro\n" + SHOP.member("node01").pem();
         for (Charset charset : new Charset[] {StandardCharsets.ISO_8859_1, StandardCharsets.UTF_16}) {
-            assertThat(Trust.in(Files.write(directory.resolve("node01.pem"), text.getBytes(charset))))
+            assertThat(Trust.contextFor(Files.write(directory.resolve("node01.pem"), text.getBytes(charset))))
                     .isNotNull();
         }
     }
 
     @Test
-    void aFolderWithoutTheFileOfThisNodeIsNamed() throws IOException {
+    void reportsDirectoryWithoutThisNodesCertificate() throws IOException {
         Files.writeString(directory.resolve("ca.pem"), TestAuthority.pem(SHOP.certificate));
         assertThatThrownBy(() -> settings("-id=node04", "-tls=" + directory))
                 .isInstanceOf(CommandFailure.class)
@@ -66,11 +66,11 @@ class ProtectionTest {
 
     /** If the node advertised localhost, a remote JConsole would connect to its own machine. */
     @Test
-    void jmxIsForOtherMachinesAlsoIfHttpIsNot() {
-        assertThat(settings("-id=a", "-raddr=192.0.2.1:3001", "-insecure").hostForOthers())
+    void jmxIsReachableRemotelyEvenIfHttpIsNot() {
+        assertThat(settings("-id=a", "-raddr=192.0.2.1:3001", "-insecure").externalHost())
                 .isEqualTo("192.0.2.1");
         assertThat(settings("-id=a", "-raddr=192.0.2.1:3001", "-haddr=192.0.2.2:3000", "-insecure")
-                        .hostForOthers())
+                        .externalHost())
                 .isEqualTo("192.0.2.2");
     }
 }

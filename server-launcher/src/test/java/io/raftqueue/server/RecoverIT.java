@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,18 +28,18 @@ class RecoverIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private final SeedCluster cluster = new SeedCluster(processes);
+    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
     /** All message ids ever assigned. */
-    private final Set<Long> given = new ConcurrentSkipListSet<>();
+    private final Set<Long> assignedIds = new ConcurrentSkipListSet<>();
 
     private volatile boolean sending = true;
 
     /** Starts a node, always with the same command line. */
     private NodeProcess start(int node) {
         String members = IntStream.range(0, 3)
-                .mapToObj(i -> SeedCluster.id(i) + "=" + cluster.raftAddress(i))
+                .mapToObj(i -> ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i))
                 .collect(Collectors.joining(","));
-        return cluster.start(node, cluster.lineWithout(node) + " -members=" + members);
+        return cluster.start(node, cluster.baseCommandLine(node) + " -members=" + members);
     }
 
     private List<Thread> load() {
@@ -55,9 +55,10 @@ class RecoverIT {
     private void send(int sender) {
         for (int i = 0; sending; i++) {
             try {
-                Answer answer = cluster.node(sender % 3).post("/queues/orders/messages", "order " + sender + "-" + i);
-                if (answer.status() == 201) {
-                    given.add(answer.json().path("id").asLong());
+                Response response =
+                        cluster.node(sender % 3).post("/queues/orders/messages", "order " + sender + "-" + i);
+                if (response.status() == 201) {
+                    assignedIds.add(response.json().path("id").asLong());
                 }
             } catch (IOException e) {
                 return; // the node is down
@@ -83,11 +84,11 @@ class RecoverIT {
     }
 
     @Test
-    void theThirdServesAloneWithAllThatItHadAndTheOthersComeBackEmpty() throws Exception {
+    void survivorServesAllItsDataAndOthersRejoinEmpty() throws Exception {
         IntStream.range(0, 3).forEach(this::start);
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         List<Thread> senders = load();
-        await().atMost(NodeProcess.SOON).until(() -> given.size() > 1_000);
+        await().atMost(NodeProcess.TIMEOUT).until(() -> assignedIds.size() > 1_000);
         NodeProcess early = command("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(early.awaitExit()).isEqualTo(1);
         assertThat(early.err()).singleElement().asString().contains("is in use by node node03");
@@ -99,22 +100,23 @@ class RecoverIT {
         Processes.delete(cluster.directory(0));
         sending = false;
         cluster.node(SURVIVOR).kill();
-        for (Thread each : senders) {
-            each.join();
+        for (Thread item : senders) {
+            item.join();
         }
         List<Long> held = exported(cluster.directory(SURVIVOR));
         assertThat(held).hasSizeGreaterThan(900);
 
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         NodeProcess recover = command("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(recover.awaitExit()).as(String.join("\n", recover.err())).isZero();
         start(SURVIVOR).awaitLine("node03 is leader .*");
-        Answer next = cluster.node(SURVIVOR).post("/queues/orders/messages", "new");
+        Response next = cluster.node(SURVIVOR).post("/queues/orders/messages", "new");
         assertThat(next.status()).as(next.body()).isEqualTo(201);
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofMinutes(1));
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofMinutes(1));
         long id = next.json().path("id").asLong();
         assertThat(id)
-                .isGreaterThan(given.stream().mapToLong(each -> each).max().orElseThrow() + 1_000_000);
+                .isGreaterThan(
+                        assignedIds.stream().mapToLong(item -> item).max().orElseThrow() + 1_000_000);
 
         Files.move(kept, cluster.directory(1));
         NodeProcess old = start(1);
@@ -125,7 +127,7 @@ class RecoverIT {
         Processes.delete(cluster.directory(1));
         start(1);
         start(0);
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         cluster.node(SURVIVOR).terminate();
         NodeProcess late = command("recover " + cluster.directory(SURVIVOR) + " --yes");
         assertThat(late.awaitExit()).isEqualTo(1);

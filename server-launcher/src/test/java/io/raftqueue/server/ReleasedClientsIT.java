@@ -27,13 +27,13 @@ class ReleasedClientsIT {
     final Processes processes = new Processes();
 
     private Path jar;
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
     private int follower;
 
     @BeforeEach
     void start() {
         jar = ReleasedJars.of("2d4fa509");
-        cluster = new SeedCluster(processes).startAll();
+        cluster = new ThreeNodeCluster(processes).startAll();
         follower = (cluster.leader() + 1) % 3;
     }
 

@@ -31,21 +31,21 @@ class ReleasedServerIT {
     final Processes processes = new Processes();
 
     @Test
-    void whatReleasesOfferedIsThere() throws Exception {
+    void releasedSurfaceIsStillSupported() throws Exception {
         SortedSet<String> now = OperatorSurface.of(processes.directory());
-        SortedSet<String> gone = new TreeSet<>();
+        SortedSet<String> missing = new TreeSet<>();
         for (String release : List.of("363b94c", "97e8cd0", "2d4fa509")) {
             List<String> recorded = Files.readAllLines(RECORDED.resolve(release + "-server.txt"));
-            Set<String> learnt = learntSince(statuses(recorded), statuses(now));
+            Set<String> supportedSince = newlySupported(statuses(recorded), statuses(now));
             for (String line : recorded) {
                 if (!now.contains(line)
-                        && learnt.stream().noneMatch(line::startsWith)
+                        && supportedSince.stream().noneMatch(line::startsWith)
                         && CORRECTED.keySet().stream().noneMatch(line::startsWith)) {
-                    gone.add(release + ": " + line);
+                    missing.add(release + ": " + line);
                 }
             }
         }
-        assertThat(gone)
+        assertThat(missing)
                 .as("released scripts, dashboards and clients rely on these: restore them. If one was a bug "
                         + "that nobody can rely on, add it to CORRECTED with the reason, and to the changelog")
                 .isEmpty();
@@ -81,7 +81,7 @@ class ReleasedServerIT {
     }
 
     /** Returns the requests that the release did not know or rejected, and that succeed now. */
-    private static Set<String> learntSince(Map<String, Integer> before, Map<String, Integer> now) {
+    private static Set<String> newlySupported(Map<String, Integer> before, Map<String, Integer> now) {
         return before.keySet().stream()
                 .filter(request -> before.get(request) == 404
                         || (before.get(request) >= 400 && now.getOrDefault(request, 500) < 400))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.secrets.Trust;
 import java.lang.management.ManagementFactory;
@@ -37,7 +37,7 @@ class RemoteJmxIT {
 
     private final int port = processes.freePort();
 
-    private String printed(String command) throws Exception {
+    private String firstOutputLine(String command) throws Exception {
         NodeProcess process = processes.start(command);
         assertThat(process.awaitExit()).as("%s", process).isZero();
         return process.out().isEmpty() ? "" : process.out().get(0);
@@ -56,30 +56,30 @@ class RemoteJmxIT {
     @Test
     @Tag("slow")
     void showsWhatRolesAllowAndRunsNoCode() throws Exception {
-        printed("certs -cluster=shop node01=localhost");
-        String ops = printed("token ops admin");
-        String look = printed("token look browse orders");
-        String send = printed("token shop send");
+        firstOutputLine("certs -cluster=shop node01=localhost");
+        String ops = firstOutputLine("token ops admin");
+        String readerToken = firstOutputLine("token look browse orders");
+        String send = firstOutputLine("token shop send");
         int http = processes.freePort();
         NodeProcess node = processes.start(
                 "-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d -tls=certs/node01.pem -access=access.txt -jmx=%d"
                         .formatted(processes.freePort(), http, port));
         node.awaitLine("node01 is leader of .*");
-        var client =
-                new NodeClient(NodeProcess.SOON, new Login(processes.directory().resolve("certs/ca.pem"), ops));
+        var client = new NodeClient(
+                NodeProcess.TIMEOUT, new ClientCredentials(processes.directory().resolve("certs/ca.pem"), ops));
         for (String queue : List.of("orders", "mails")) {
             assertThat(client.post(
-                                    HostPort.parse("localhost:" + http, HostPort.Use.TO_REACH),
+                                    HostPort.parse("localhost:" + http, HostPort.Use.CONNECT),
                                     "/queues/" + queue + "/messages",
                                     "hello")
                             .status())
                     .isEqualTo(201);
         }
         SSLContext before = SSLContext.getDefault();
-        SSLContext.setDefault(Trust.in(processes.directory().resolve("certs/ca.pem")));
+        SSLContext.setDefault(Trust.contextFor(processes.directory().resolve("certs/ca.pem")));
         try {
             asAdmin(ops);
-            asReader(look);
+            asReader(readerToken);
             assertThatThrownBy(() -> connect("shop", send))
                     .isInstanceOf(SecurityException.class)
                     .hasMessageContaining("needs role browse");
@@ -87,11 +87,11 @@ class RemoteJmxIT {
                     .isInstanceOf(SecurityException.class)
                     .hasMessageContaining("no client has this name and this token");
             assertThatThrownBy(this::connect).isInstanceOf(SecurityException.class);
-            registryTakesNoOtherEntry();
+            assertRegistryIsReadOnly();
         } finally {
             SSLContext.setDefault(before);
         }
-        assertThat(node.complaints()).isEmpty();
+        assertThat(node.warnings()).isEmpty();
     }
 
     private void asAdmin(String token) throws Exception {
@@ -147,7 +147,7 @@ class RemoteJmxIT {
     }
 
     /** Otherwise any local user could rebind the entry and collect tokens. */
-    private void registryTakesNoOtherEntry() throws Exception {
+    private void assertRegistryIsReadOnly() throws Exception {
         Registry registry = LocateRegistry.getRegistry("localhost", port, new SslRMIClientSocketFactory());
         assertThat(registry.list()).containsExactly("jmxrmi");
         assertThatThrownBy(() -> registry.rebind("jmxrmi", registry.lookup("jmxrmi")))

@@ -15,12 +15,12 @@ class RestartIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
     private List<String> sent;
 
     @BeforeEach
-    void aClusterWithMessages() throws Exception {
-        cluster = new SeedCluster(processes).startAll();
+    void startClusterWithMessages() throws Exception {
+        cluster = new ThreeNodeCluster(processes).startAll();
         sent = IntStream.range(0, 20).mapToObj(i -> "comment " + i).toList();
         for (int i = 0; i < sent.size(); i++) {
             assertThat(cluster.send(i % 3, sent.get(i)).status()).isEqualTo(201);
@@ -34,27 +34,27 @@ class RestartIT {
     }
 
     @Test
-    void sameLinesInAnotherOrderAfterKill() throws Exception {
+    void restartsInAnotherOrderAfterKill() throws Exception {
         killAll();
 
         cluster.start(2);
         cluster.start(0);
         cluster.start(1);
 
-        assertThat(cluster.awaitComplete().drain(1)).isEqualTo(sent);
+        assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
     }
 
     @Test
-    void linesWithoutLeaderAndPaddr() throws Exception {
+    void restartsWithoutLeaderAndPaddr() throws Exception {
         for (int i = 0; i < 3; i++) {
             assertThat(cluster.node(i).terminate()).as("SIGTERM, node %d", i).isZero();
         }
 
         for (int i : new int[] {1, 2, 0}) {
-            cluster.start(i, cluster.lineWithout(i));
+            cluster.start(i, cluster.baseCommandLine(i));
         }
 
-        assertThat(cluster.awaitComplete().drain(0)).isEqualTo(sent);
+        assertThat(cluster.awaitFormed().drain(0)).isEqualTo(sent);
     }
 
     @Test
@@ -71,7 +71,7 @@ class RestartIT {
     }
 
     @Test
-    void theFirstLeadersLineBringsItBackAsAFollower() throws Exception {
+    void bootstrapNodeRestartsAsFollower() throws Exception {
         cluster.node(0).kill();
         cluster.leader();
 

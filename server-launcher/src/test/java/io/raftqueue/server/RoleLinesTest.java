@@ -25,21 +25,21 @@ class RoleLinesTest {
     private static final String REMOVED = "node01 was removed from cluster 3f2a: stop it";
 
     private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
-    private final Logger logger = (Logger) LoggerFactory.getLogger(RoleLines.class);
-    private final ListAppender<ILoggingEvent> told = new ListAppender<>();
+    private final Logger logger = (Logger) LoggerFactory.getLogger(RoleLogger.class);
+    private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
     private volatile boolean joining;
-    private volatile NodeStatus now = status(Role.LEARNER, null, null, 0, 1);
+    private volatile NodeStatus currentStatus = status(Role.LEARNER, null, null, 0, 1);
 
     @BeforeEach
     void listen() {
-        told.start();
+        appender.start();
         logger.setLevel(Level.INFO);
-        logger.addAppender(told);
+        logger.addAppender(appender);
     }
 
     @AfterEach
-    void end() {
-        logger.detachAppender(told);
+    void tearDown() {
+        logger.detachAppender(appender);
         logger.setLevel(null);
         scheduler.shutdownNow();
     }
@@ -67,22 +67,22 @@ class RoleLinesTest {
     }
 
     /** Returns started role lines for a node whose status is {@link #currentStatus}. */
-    private RoleLines lines() {
+    private RoleLogger lines() {
         RaftNode node = (RaftNode) Proxy.newProxyInstance(
                 RaftNode.class.getClassLoader(),
                 new Class<?>[] {RaftNode.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" -> now;
-                    case "id" -> now.id();
+                    case "status" -> currentStatus;
+                    case "id" -> currentStatus.id();
                     default -> null;
                 });
-        var lines = new RoleLines(node, scheduler, () -> joining);
+        var lines = new RoleLogger(node, scheduler, () -> joining);
         lines.start();
         return lines;
     }
 
-    private List<String> told() {
-        return List.copyOf(told.list).stream()
+    private List<String> logged() {
+        return List.copyOf(appender.list).stream()
                 .map(ILoggingEvent::getFormattedMessage)
                 .toList();
     }
@@ -92,81 +92,81 @@ class RoleLinesTest {
     }
 
     @Test
-    void aLeaderIsToldWithItsCluster() {
-        assertThat(RoleLines.describe(status(Role.LEADER, "3f2a", "node01", 1, 0)))
+    void leaderIsLoggedWithItsCluster() {
+        assertThat(RoleLogger.describe(status(Role.LEADER, "3f2a", "node01", 1, 0)))
                 .isEqualTo("node01 is leader of cluster 3f2a (1 member)");
     }
 
     @Test
-    void aFollowerIsToldWithItsLeader() {
-        assertThat(RoleLines.describe(status(Role.FOLLOWER, "3f2a", "node02", 3, 0)))
+    void followerIsLoggedWithItsLeader() {
+        assertThat(RoleLogger.describe(status(Role.FOLLOWER, "3f2a", "node02", 3, 0)))
                 .isEqualTo("node01 is follower in cluster 3f2a (leader node02, 3 members)");
     }
 
     @Test
     void onlyVotersCountAsMembers() {
-        assertThat(RoleLines.describe(status(Role.LEARNER, "3f2a", "node02", 2, 1)))
+        assertThat(RoleLogger.describe(status(Role.LEARNER, "3f2a", "node02", 2, 1)))
                 .isEqualTo("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
 
     @Test
-    void nothingIsToldBeforeThereIsAClusterOrDuringAnElection() {
-        assertThat(RoleLines.describe(status(Role.LEARNER, null, null, 0, 1))).isNull();
-        assertThat(RoleLines.describe(status(Role.FOLLOWER, "3f2a", null, 3, 0)))
+    void nothingIsLoggedBeforeBootstrapOrDuringElection() {
+        assertThat(RoleLogger.describe(status(Role.LEARNER, null, null, 0, 1))).isNull();
+        assertThat(RoleLogger.describe(status(Role.FOLLOWER, "3f2a", null, 3, 0)))
                 .isNull();
-        assertThat(RoleLines.describe(status(Role.CANDIDATE, "3f2a", "node02", 3, 0)))
+        assertThat(RoleLogger.describe(status(Role.CANDIDATE, "3f2a", "node02", 3, 0)))
                 .isNull();
     }
 
     @Test
-    void aRemovedNodeIsTold() {
-        assertThat(RoleLines.describe(withoutSelf(true))).isEqualTo(REMOVED);
-        now = withoutSelf(true);
+    void removalIsLogged() {
+        assertThat(RoleLogger.describe(withoutSelf(true))).isEqualTo(REMOVED);
+        currentStatus = withoutSelf(true);
         lines();
-        await().untilAsserted(() -> assertThat(told()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
         awaitSettled();
-        assertThat(told()).hasSize(1);
+        assertThat(logged()).hasSize(1);
     }
 
     /** A joining node replays configurations from before it joined. */
     @Test
-    void aNodeThatIsNotYetAMemberIsNotTakenForARemovedOne() {
-        assertThat(RoleLines.describe(withoutSelf(false))).isNull();
-        now = withoutSelf(false);
-        RoleLines lines = lines();
-        awaitSettledOnce();
-        now = status(Role.LEARNER, "3f2a", "node02", 2, 1);
-        lines.membersChanged(now.members());
+    void joiningNodeIsNotReportedAsRemoved() {
+        assertThat(RoleLogger.describe(withoutSelf(false))).isNull();
+        currentStatus = withoutSelf(false);
+        RoleLogger lines = lines();
+        awaitFirstCheck();
+        currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
+        lines.membersChanged(currentStatus.members());
         await().untilAsserted(() ->
-                assertThat(told()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
+                assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)"));
     }
 
     /** The node was removed and added again, and replays both changes in turn. */
     @Test
-    void aRemovalThatDoesNotLastIsNotTold() {
-        now = withoutSelf(true);
-        RoleLines lines = lines();
-        awaitSettledOnce();
-        now = status(Role.LEARNER, "3f2a", "node02", 2, 1);
-        lines.membersChanged(now.members());
+    void transientRemovalIsNotLogged() {
+        currentStatus = withoutSelf(true);
+        RoleLogger lines = lines();
+        awaitFirstCheck();
+        currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
+        lines.membersChanged(currentStatus.members());
         awaitSettled();
-        assertThat(told()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
+        assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
 
     /** An operator who reads "stop it" would stop a node that is about to rejoin. */
     @Test
-    void aRemovedNodeThatAsksToJoinIsNotToldToStop() {
+    void rejoiningNodeIsNotReportedAsRemoved() {
         joining = true;
-        now = withoutSelf(true);
+        currentStatus = withoutSelf(true);
         lines();
         await().until(() -> scheduler.getCompletedTaskCount() >= 3);
-        assertThat(told()).isEmpty();
+        assertThat(logged()).isEmpty();
         joining = false;
-        await().untilAsserted(() -> assertThat(told()).containsExactly(REMOVED));
+        await().untilAsserted(() -> assertThat(logged()).containsExactly(REMOVED));
     }
 
     /** Waits until the first check has run. */
-    private void awaitSettledOnce() {
+    private void awaitFirstCheck() {
         await().until(() -> scheduler.getCompletedTaskCount() == 1);
     }
 }

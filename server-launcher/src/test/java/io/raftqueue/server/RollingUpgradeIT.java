@@ -19,31 +19,31 @@ class RollingUpgradeIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
-    void nothingIsLostAndAllAnswer(String release) throws Exception {
+    void nothingIsLostAndAllNodesServe(String release) throws Exception {
         Path jar = ReleasedJars.of(release);
-        var cluster = new SeedCluster(processes);
+        var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             cluster.start(node, jar);
         }
-        cluster.awaitComplete();
+        cluster.awaitFormed();
         cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
-        WaitingClients clients = processes.own(WaitingClients.start(cluster, 1));
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, 1));
 
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 100, release);
             assertThat(cluster.node(node).terminate()).isZero();
-            clients.gone(node);
+            clients.onNodeStopped(node);
             cluster.start(node);
-            cluster.awaitComplete();
+            cluster.awaitFormed();
         }
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 100, release);
         }
 
-        assertThat(clients.verdictsAfterDraining(0)).isEmpty();
+        assertThat(clients.drainAndCheck(0)).isEmpty();
         for (int node = 0; node < 3; node++) {
-            assertThat(cluster.node(node).complaints()).isEmpty();
+            assertThat(cluster.node(node).warnings()).isEmpty();
         }
     }
 }

@@ -23,33 +23,34 @@ class ScriptIT {
     private static final Path SCRIPT = Path.of("queue").toAbsolutePath();
 
     @TempDir
-    private Path elsewhere;
+    private Path workingDirectory;
 
-    private record Ended(int code, String output) {}
+    private record CommandResult(int code, String output) {}
 
-    private Ended run(Path command, String... arguments) throws IOException, InterruptedException {
+    private CommandResult run(Path command, String... arguments) throws IOException, InterruptedException {
         return run(Map.of("XDG_CACHE_HOME", "/dev/null"), command, arguments);
     }
 
-    private Ended run(Map<String, String> environment, Path command, String... arguments)
+    private CommandResult run(Map<String, String> environment, Path command, String... arguments)
             throws IOException, InterruptedException {
         var line = new ArrayList<>(List.of(command.toString()));
         line.addAll(List.of(arguments));
-        var builder = new ProcessBuilder(line).directory(elsewhere.toFile()).redirectErrorStream(true);
+        var builder =
+                new ProcessBuilder(line).directory(workingDirectory.toFile()).redirectErrorStream(true);
         builder.environment().putAll(environment);
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Ended(process.waitFor(), output);
+        return new CommandResult(process.waitFor(), output);
     }
 
     @Test
     @Tag("slow")
-    void runsTheJarFromAnyFolderAndThroughLinks() throws Exception {
-        Path link = Files.createSymbolicLink(elsewhere.resolve("link"), SCRIPT);
-        Path second = Files.createSymbolicLink(elsewhere.resolve("queue"), Path.of("link"));
+    void runsTheJarFromAnyDirectoryAndThroughLinks() throws Exception {
+        Path link = Files.createSymbolicLink(workingDirectory.resolve("link"), SCRIPT);
+        Path second = Files.createSymbolicLink(workingDirectory.resolve("queue"), Path.of("link"));
         for (Path command : List.of(SCRIPT, link, second)) {
-            Ended version = run(command, "--version");
+            CommandResult version = run(command, "--version");
             assertThat(version.output()).matches("RaftQueue \\d+\\.\\d+\\.\\d+\\+\\w+\\R");
             assertThat(version.code()).isZero();
         }
@@ -60,12 +61,12 @@ class ScriptIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"-id=a", "@node.flags"})
-    void aNodeGetsTheFlagsForTheCompilers(String id) throws Exception {
-        Files.writeString(elsewhere.resolve("node.flags"), "-id=a");
-        Map<String, String> showing =
+    void nodeGetsTheJitOptions(String id) throws Exception {
+        Files.writeString(workingDirectory.resolve("node.flags"), "-id=a");
+        Map<String, String> environment =
                 Map.of("XDG_CACHE_HOME", "/dev/null", "JAVA_TOOL_OPTIONS", "-XX:+PrintCommandLineFlags");
 
-        Ended node = run(showing, SCRIPT, id, "-leader", "-jmx=b");
+        CommandResult node = run(environment, SCRIPT, id, "-leader", "-jmx=b");
 
         assertThat(node.output())
                 .contains(DistTest.file("jit.options")
@@ -81,50 +82,50 @@ class ScriptIT {
      */
     @Test
     void aClosedStdinIsEmpty() throws Exception {
-        Ended ended = run(Path.of("sh"), "-c", SCRIPT + " import --to=q --server=localhost:1 <&-");
+        CommandResult result = run(Path.of("sh"), "-c", SCRIPT + " import --to=q --server=localhost:1 <&-");
 
-        assertThat(ended.output()).contains("\"stored\":0").contains("\"refused\":0");
-        assertThat(ended.code()).isZero();
+        assertThat(result.output()).contains("\"stored\":0").contains("\"refused\":0");
+        assertThat(result.code()).isZero();
     }
 
     @Test
-    void cronHasNoLocaleAndShellsHaveACdpath() throws Exception {
-        Path here = Files.createSymbolicLink(elsewhere.resolve("here"), SCRIPT.getParent());
+    void worksWithoutLocaleAndWithCdpath() throws Exception {
+        Path here = Files.createSymbolicLink(workingDirectory.resolve("here"), SCRIPT.getParent());
 
-        Ended ended = run(
+        CommandResult result = run(
                 Map.of("XDG_CACHE_HOME", "/dev/null", "CDPATH", ".", "LC_ALL", "C"),
                 Path.of("sh"),
                 "-c",
                 "here/queue context select \"$(printf 'K\\303\\266ln')\"");
 
-        assertThat(ended.output()).startsWith("'K\u00f6ln' is not a valid context name");
+        assertThat(result.output()).startsWith("'K\u00f6ln' is not a valid context name");
         Files.delete(here);
     }
 
     /** If the archives cannot be created, as with a read-only home directory, the command still runs. */
     @Test
     @Tag("campaign")
-    void preparesStartsInTheBackground() throws Exception {
-        Path cache = elsewhere.resolve("cache");
-        for (Path each : List.of(Path.of("/dev/null"), cache)) {
-            assertThat(run(Map.of("XDG_CACHE_HOME", each.toString()), SCRIPT, "context", "-h")
+    void createsCdsArchivesInTheBackground() throws Exception {
+        Path cache = workingDirectory.resolve("cache");
+        for (Path cacheHome : List.of(Path.of("/dev/null"), cache)) {
+            assertThat(run(Map.of("XDG_CACHE_HOME", cacheHome.toString()), SCRIPT, "context", "-h")
                             .output())
                     .contains("queue context save NAME");
-            assertThat(run(Map.of("XDG_CACHE_HOME", each.toString()), SCRIPT, "-leader", "-id=a", "-jmx=b")
+            assertThat(run(Map.of("XDG_CACHE_HOME", cacheHome.toString()), SCRIPT, "-leader", "-id=a", "-jmx=b")
                             .code())
                     .isEqualTo(CommandFailure.USAGE);
         }
-        await().atMost(NodeProcess.SOON).until(() -> {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> {
             try (Stream<Path> files = Files.list(cache.resolve("raftqueue"))) {
                 List<String> names = files.map(Path::toString).toList();
                 return names.size() == 2 && names.stream().allMatch(name -> name.endsWith(".jsa"));
             }
         });
-        Ended prepared = run(
+        CommandResult prepared = run(
                 Map.of("XDG_CACHE_HOME", cache.toString(), "JAVA_TOOL_OPTIONS", "-Xshare:on"), SCRIPT, "context", "-h");
         assertThat(prepared.output()).contains("queue context save NAME");
         assertThat(prepared.code()).isZero();
-        Ended node = run(
+        CommandResult node = run(
                 Map.of("XDG_CACHE_HOME", cache.toString(), "JAVA_TOOL_OPTIONS", "-Xshare:on"),
                 SCRIPT,
                 "-leader",
@@ -135,10 +136,11 @@ class ScriptIT {
     }
 
     @Test
-    void saysHowToBuildTheJarThatIsNotThere() throws Exception {
-        Path copy = Files.copy(SCRIPT, elsewhere.resolve("queue"), java.nio.file.StandardCopyOption.COPY_ATTRIBUTES);
-        Ended ended = run(copy, "status");
-        assertThat(ended.code()).isEqualTo(1);
-        assertThat(ended.output()).contains("mvn -q -DskipTests package");
+    void explainsHowToBuildMissingJar() throws Exception {
+        Path copy =
+                Files.copy(SCRIPT, workingDirectory.resolve("queue"), java.nio.file.StandardCopyOption.COPY_ATTRIBUTES);
+        CommandResult result = run(copy, "status");
+        assertThat(result.code()).isEqualTo(1);
+        assertThat(result.output()).contains("mvn -q -DskipTests package");
     }
 }

@@ -28,14 +28,14 @@ class SecureClusterIT {
     private String ops = "";
     private String messages = "";
 
-    private NodeProcess ended(String command) throws Exception {
+    private NodeProcess runSuccessfully(String command) throws Exception {
         NodeProcess process = processes.start(command);
         assertThat(process.awaitExit()).as("%s", process).isZero();
         return process;
     }
 
     private String token(String words) throws Exception {
-        return ended("token " + words).out().get(0);
+        return runSuccessfully("token " + words).out().get(0);
     }
 
     private static String bearer(String token) {
@@ -55,9 +55,9 @@ class SecureClusterIT {
     }
 
     @BeforeEach
-    void startAsThePrintedLinesSay() throws Exception {
+    void startWithPrintedCommands() throws Exception {
         Launch launch = withShortLivedKeys();
-        NodeProcess certs = ended("certs -cluster=shop node01=localhost node02=localhost node03=localhost");
+        NodeProcess certs = runSuccessfully("certs -cluster=shop node01=localhost node02=localhost node03=localhost");
         ops = token("ops admin");
         for (String line : certs.out()) {
             if (line.startsWith("  queue -id=")) {
@@ -67,7 +67,7 @@ class SecureClusterIT {
             }
         }
         assertThat(nodes).hasSize(3);
-        await().atMost(NodeProcess.SOON)
+        await().atMost(NodeProcess.TIMEOUT)
                 .until(() ->
                         curl(CA + messages.replaceFirst("/queues.*", "/readyz")).startsWith("200"));
     }
@@ -79,7 +79,7 @@ class SecureClusterIT {
         String worker = token("worker receive");
 
         // Nodes reload the tokens every second, and the worker's token is the newest.
-        await().atMost(NodeProcess.SOON)
+        await().atMost(NodeProcess.TIMEOUT)
                 .until(() -> curl(CA + bearer(worker) + "-X POST " + messages.replace("/messages", "/receive"))
                         .startsWith("404 "));
         assertThat(curl(CA + bearer(shop) + "-d hello " + messages)).startsWith("201 {\"id\":\"1\"}");
@@ -115,42 +115,42 @@ class SecureClusterIT {
     @Tag("campaign")
     void aNewNodeNeedsOnlyItsCertificate() throws Exception {
         String http = messages.replaceFirst("https://([^/]*).*", "$1");
-        ended("certs -cluster=shop node04=localhost");
+        runSuccessfully("certs -cluster=shop node04=localhost");
         NodeProcess joined = processes.start(
                 "-id=node04 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=certs -access=access.txt"
                         .formatted(processes.freePort(), processes.freePort(), http));
         joined.awaitLine("node04 is follower .*");
-        await().atMost(NodeProcess.SOON)
+        await().atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream()
                         .allMatch(node -> node.err().stream()
                                 .anyMatch(
                                         line -> line.matches(".* AUDIT node04 from localhost:\\d+: became a member"))));
 
-        ended("certs -dir=others -cluster=shop node05=localhost");
+        runSuccessfully("certs -dir=others -cluster=shop node05=localhost");
         int raft = processes.freePort();
-        NodeProcess stranger = processes.start(
+        NodeProcess untrusted = processes.start(
                 "-id=node05 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=others -ca=certs/ca.pem -access=access.txt"
                         .formatted(raft, processes.freePort(), http));
-        stranger.awaitLine("node05 has been waiting to join .*no TLS connection: .*");
-        await().atMost(NodeProcess.SOON)
+        untrusted.awaitLine("node05 has been waiting to join .*no TLS connection: .*");
+        await().atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream()
                         .anyMatch(node ->
                                 node.err().stream().anyMatch(line -> line.contains("rejected a connection from "))));
 
         Files.writeString(processes.directory().resolve("ops.token"), ops + "\n");
-        NodeProcess status = ended("status " + http + " --ca=certs/ca.pem --token-file=ops.token");
+        NodeProcess status = runSuccessfully("status " + http + " --ca=certs/ca.pem --token-file=ops.token");
         assertThat(status.out())
                 .anyMatch(line -> line.startsWith("node04 "))
                 .noneMatch(line -> line.startsWith("node05 "));
-        assertThat(stranger.isAlive()).isTrue();
+        assertThat(untrusted.isAlive()).isTrue();
         String login = " --server=" + http + " --ca=certs/ca.pem --token-file=ops.token";
-        assertThat(ended("backup shop.backup" + login).out().get(0)).contains("\"file\":\"shop.backup\"");
-        assertThat(ended("restore shop.backup restored").out().get(0)).startsWith("restored has 0 messages");
-        assertThat(ended("members lead node02" + login).out()).containsExactly("node02 leads");
+        assertThat(runSuccessfully("backup shop.backup" + login).out().get(0)).contains("\"file\":\"shop.backup\"");
+        assertThat(runSuccessfully("restore shop.backup restored").out().get(0)).startsWith("restored has 0 messages");
+        assertThat(runSuccessfully("members lead node02" + login).out()).containsExactly("node02 leads");
 
         // Revoke the node, as when its key may be compromised.
         Files.writeString(processes.directory().resolve("access.txt"), "node04 refused\n", StandardOpenOption.APPEND);
-        await().atMost(NodeProcess.SOON)
+        await().atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream()
                         .anyMatch(node -> node.err().stream().anyMatch(line -> line.contains("is locked out"))));
     }

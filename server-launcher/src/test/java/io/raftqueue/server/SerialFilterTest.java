@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class SerialFilterTest {
     /** A class that no JMX client would send. */
-    private static final class Stranger implements Serializable {
+    private static final class UnexpectedClass implements Serializable {
         private static final long serialVersionUID = 1L;
     }
 
@@ -48,7 +48,7 @@ class SerialFilterTest {
     @Test
     void nothingIsReadOnOrdinaryThreads() {
         assertThatThrownBy(() -> roundTrip(new ArrayList<>(List.of("x")))).isInstanceOf(InvalidClassException.class);
-        assertThatThrownBy(() -> roundTrip(new Stranger())).isInstanceOf(InvalidClassException.class);
+        assertThatThrownBy(() -> roundTrip(new UnexpectedClass())).isInstanceOf(InvalidClassException.class);
     }
 
     @Test
@@ -58,7 +58,8 @@ class SerialFilterTest {
         assertThat(roundTripOnRmiThread(name)).isEqualTo(name);
         assertThat(roundTripOnRmiThread(new Object[] {"node04", 7L, true}))
                 .isEqualTo(new Object[] {"node04", 7L, true});
-        assertThatThrownBy(() -> roundTripOnRmiThread(new Stranger())).hasCauseInstanceOf(InvalidClassException.class);
+        assertThatThrownBy(() -> roundTripOnRmiThread(new UnexpectedClass()))
+                .hasCauseInstanceOf(InvalidClassException.class);
         assertThatThrownBy(() -> roundTripOnRmiThread(URI.create("http://example.org")))
                 .hasCauseInstanceOf(InvalidClassException.class);
     }

@@ -29,7 +29,7 @@ class SettingsTest {
     }
 
     @Test
-    void defaultsAreThoseOfTheSeedButForTheDirectory() {
+    void defaultsMatchOriginalProgramExceptDirectory() {
         Settings settings = settings("-id", "node01");
 
         assertThat(settings.raft()).hasToString("localhost:3001");
@@ -42,7 +42,7 @@ class SettingsTest {
 
     /** An env file that was saved on Windows. */
     @Test
-    void lineEndsOfWindowsAreLeftOut() {
+    void windowsLineEndingsAreStripped() {
         Settings settings = settings(Map.of(
                 "RAFTQUEUE_ID", "node01\r",
                 "RAFTQUEUE_LEADER", "true\r",
@@ -56,21 +56,21 @@ class SettingsTest {
     }
 
     @Test
-    void aDirectoryBelowHomeIsThere() {
+    void tildeExpandsToHomeDirectory() {
         assertThat(settings("-id=a", "-dir=~/queue").directory()).isEqualTo(System.getProperty("user.home") + "/queue");
     }
 
     /** It may hold this node's data, and the node would start empty in any other directory. */
     @Test
-    void anExistingDirectoryOfTheOddNameIsUsed(@TempDir Path below) throws Exception {
-        String odd = Files.createDirectory(below.resolve("data\r")).toString();
+    void existingDirectoryWithTrailingCarriageReturnIsUsed(@TempDir Path parent) throws Exception {
+        String odd = Files.createDirectory(parent.resolve("data\r")).toString();
 
         assertThat(settings("-id=a", "-dir=" + odd).directory()).isEqualTo(odd);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a=h:1,b=h:2", "a=h:1, b=h:2", "a=h:1;b=h:2", "a=h:1 b=h:2"})
-    void membersMayBeSeparatedAsPeopleDoIt(String members) {
+    void membersAcceptCommonSeparators(String members) {
         assertThat(settings(Map.of("RAFTQUEUE_MEMBERS", members), "-id=a", "-insecure")
                         .members())
                 .containsExactly("a=h:1", "b=h:2");
@@ -141,12 +141,12 @@ class SettingsTest {
     }
 
     @Test
-    void theLastOfTwoFlagsCounts() {
+    void lastOfRepeatedFlagsWins() {
         assertThat(settings("-id=a", "-id=b").id()).isEqualTo("b");
     }
 
     @Test
-    void anEmptyVariableOrFlagIsAsNone() {
+    void emptyVariableOrFlagCountsAsUnset() {
         assertThat(settings(Map.of("RAFTQUEUE_PADDR", ""), "-id=a", "-leader", "-paddr=")
                         .leader())
                 .isTrue();
@@ -180,7 +180,7 @@ class SettingsTest {
         "::,false",
         "'',false"
     })
-    void knowsWhatOtherMachinesCanReach(String host, boolean loopback) {
+    void detectsLoopbackAddresses(String host, boolean loopback) {
         assertThat(Settings.isLoopback("-haddr", new HostPort(host, 3000))).isEqualTo(loopback);
     }
 }

@@ -14,8 +14,8 @@ class ShutdownIT {
 
     @Test
     @Tag("slow")
-    void aLeaderHandsOverSoThatSendsGoOnAtOnce() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void leaderTransfersLeadershipSoSendsContinue() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         int follower = (leader + 1) % 3;
         cluster.send(follower, "before");
@@ -25,13 +25,13 @@ class ShutdownIT {
 
         assertThat(exitCode).isZero();
         assertThat(status).isEqualTo(201);
-        assertThat(cluster.node(leader).complaints()).isEmpty();
+        assertThat(cluster.node(leader).warnings()).isEmpty();
         assertThat(cluster.drain(follower)).containsExactly("before", "after");
     }
 
     @Test
     @Tag("slow")
-    void ctrlCEndsALoneNodeAndAWaitingOne() throws Exception {
+    void ctrlCStopsSingleNodeAndNodeWaitingToJoin() throws Exception {
         NodeProcess alone =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
                         .formatted(processes.freePort(), processes.freePort()));
@@ -46,12 +46,12 @@ class ShutdownIT {
 
     @Test
     @Tag("slow")
-    void aReceiverThatWaitsIsAnsweredBeforeTheNodeGoes() throws Exception {
+    void longPollGetsResponseBeforeShutdown() throws Exception {
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
                         .formatted(processes.freePort(), processes.freePort()));
         node.awaitLine("node01 is leader of .*");
-        var answer = CompletableFuture.supplyAsync(() -> {
+        var response = CompletableFuture.supplyAsync(() -> {
             try {
                 return node.get("/recieve?wait=20s").status();
             } catch (Exception e) {
@@ -62,6 +62,6 @@ class ShutdownIT {
 
         assertThat(node.terminate()).isZero();
 
-        assertThat(answer.join()).isIn(200, 503);
+        assertThat(response.join()).isIn(200, 503);
     }
 }

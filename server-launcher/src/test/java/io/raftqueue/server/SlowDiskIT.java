@@ -31,7 +31,7 @@ class SlowDiskIT {
 
     private final List<FaultyDisk> disks = new ArrayList<>();
 
-    private record Measured(double healthy, double slow, long healthyGap, long slowGap) {
+    private record Measurement(double healthy, double slow, long healthyGap, long slowGap) {
         @Override
         public String toString() {
             return "%.0f sends/s, healthy %.0f/s (%.2f x), longest time without an ack %d ms, healthy %d ms"
@@ -39,9 +39,9 @@ class SlowDiskIT {
         }
     }
 
-    private SeedCluster cluster() throws Exception {
+    private ThreeNodeCluster cluster() throws Exception {
         Prerequisites.require(FaultyDisk.isAvailable(), "Linux and a C compiler (cc)");
-        var cluster = new SeedCluster(processes);
+        var cluster = new ThreeNodeCluster(processes);
         for (int node = 0; node < 3; node++) {
             disks.add(FaultyDisk.below(cluster.directory(node), processes.directory()));
             cluster.environment(node, disks.get(node).environment());
@@ -50,12 +50,12 @@ class SlowDiskIT {
     }
 
     @Test
-    void aFollowersSlowDiskSlowsNobody() throws Exception {
-        SeedCluster cluster = cluster();
+    void slowFollowerDiskDoesNotSlowSends() throws Exception {
+        ThreeNodeCluster cluster = cluster();
         int leader = cluster.leader();
         int slow = (leader + 1) % 3;
 
-        Measured measured = measure(cluster, slow, List.of(leader, (leader + 2) % 3));
+        Measurement measured = measure(cluster, slow, List.of(leader, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of a follower: " + measured);
 
         if (STRICT) {
@@ -67,30 +67,30 @@ class SlowDiskIT {
 
     /** Informational: the leader's disk may be slow too, because its two followers form a majority without it. */
     @Test
-    void aLeadersSlowDiskLetsTheOthersGoOn() throws Exception {
-        SeedCluster cluster = cluster();
+    void sendsContinueWithSlowLeaderDisk() throws Exception {
+        ThreeNodeCluster cluster = cluster();
         int leader = cluster.leader();
 
-        Measured measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3));
+        Measurement measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of the leader: " + measured);
 
         assertThat(measured.slow).as("sends continue").isPositive();
     }
 
-    private Measured measure(SeedCluster cluster, int slow, List<Integer> clientsOf) throws Exception {
+    private Measurement measure(ThreeNodeCluster cluster, int slow, List<Integer> loadedNodes) throws Exception {
         int fsyncsBefore = disks.get(slow).count(FaultyDisk.Count.SLOWED_FSYNCS);
         double healthyRate = 0;
         double slowRate = 0;
         long healthyGap = 0;
         long slowGap = 0;
-        try (Load load = Load.on(cluster, clientsOf, CLIENTS, 0)) {
-            pass(3); // warm up
+        try (Load load = Load.on(cluster, loadedNodes, CLIENTS, 0)) {
+            pause(3); // warm up
             for (int turn = 0; turn < TURNS; turn++) {
                 long from = System.nanoTime();
-                pass(3);
+                pause(3);
                 long switched = System.nanoTime();
                 disks.get(slow).slowFsync(SLOW);
-                pass(3);
+                pause(3);
                 long to = System.nanoTime();
                 disks.get(slow).heal();
                 healthyRate += load.perSecond(from, switched) / TURNS;
@@ -103,10 +103,10 @@ class SlowDiskIT {
         assertThat(disks.get(slow).count(FaultyDisk.Count.SLOWED_FSYNCS))
                 .as("fsyncs of the slow disk")
                 .isGreaterThan(fsyncsBefore);
-        return new Measured(healthyRate, slowRate, healthyGap, slowGap);
+        return new Measurement(healthyRate, slowRate, healthyGap, slowGap);
     }
 
-    private static void pass(int seconds) throws InterruptedException {
+    private static void pause(int seconds) throws InterruptedException {
         new CountDownLatch(1).await(seconds, TimeUnit.SECONDS);
     }
 }

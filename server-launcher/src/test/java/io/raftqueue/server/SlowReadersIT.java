@@ -18,18 +18,18 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SlowReadersIT {
     private static final int MESSAGES = 40;
     private static final int READERS = 120;
-    private static final String NEXT = " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
+    private static final String REQUEST_SUFFIX = " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
     private static final List<String> REQUESTS = List.of(
-            ("GET /queues/large/messages?limit=100" + NEXT).repeat(4),
-            "POST /queues/large/receive?max=100" + NEXT,
-            "POST /queues/large/lease?max=100" + NEXT);
+            ("GET /queues/large/messages?limit=100" + REQUEST_SUFFIX).repeat(4),
+            "POST /queues/large/receive?max=100" + REQUEST_SUFFIX,
+            "POST /queues/large/lease?max=100" + REQUEST_SUFFIX);
 
     @RegisterExtension
     final Processes processes = new Processes();
 
     @Test
     @Tag("slow")
-    void takeNeitherTheMemoryNorTheMessages() throws Exception {
+    void slowReadersNeitherExhaustMemoryNorLoseMessages() throws Exception {
         int http = processes.freePort();
         NodeProcess node = processes.start(
                 "-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
@@ -50,7 +50,7 @@ class SlowReadersIT {
             readers.add(reader);
         }
         for (int i = 0; i < 100; i++) {
-            assertThat(node.post("/send", SeedCluster.comment("meanwhile")).status())
+            assertThat(node.post("/send", ThreeNodeCluster.comment("meanwhile")).status())
                     .isEqualTo(201);
         }
         for (Socket reader : readers) {
@@ -59,6 +59,6 @@ class SlowReadersIT {
         await("all messages are requeued")
                 .atMost(Duration.ofSeconds(40))
                 .until(() -> node.get("/queues/large").json().path("depth").asInt() == MESSAGES);
-        assertThat(node.complaints()).isEmpty();
+        assertThat(node.warnings()).isEmpty();
     }
 }

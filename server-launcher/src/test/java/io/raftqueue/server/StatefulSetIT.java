@@ -46,14 +46,16 @@ class StatefulSetIT {
                 ports.put(pod + " " + port.path("name").asText(), processes.freePort());
             }
         }
-        NodeProcess made = processes.start("token ops admin");
-        assertThat(made.awaitExit()).isZero();
-        token = made.out().get(0);
+        NodeProcess tokenCommand = processes.start("token ops admin");
+        assertThat(tokenCommand.awaitExit()).isZero();
+        token = tokenCommand.out().get(0);
         for (String pod : names()) {
             start(pod);
         }
         for (String pod : names()) {
-            await(pod).atMost(NodeProcess.SOON).until(() -> probe(pod, "startupProbe") && probe(pod, "livenessProbe"));
+            await(pod)
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(() -> probe(pod, "startupProbe") && probe(pod, "livenessProbe"));
         }
         for (String pod : names()) {
             awaitReady(pod);
@@ -68,7 +70,7 @@ class StatefulSetIT {
     }
 
     private void start(String pod) throws IOException {
-        Map<String, String> environment = DistTest.variablesOfTheImage();
+        Map<String, String> environment = DistTest.imageVariables();
         for (JsonNode variable : container.path("env")) {
             environment.put(
                     variable.path("name").asText(),
@@ -77,13 +79,13 @@ class StatefulSetIT {
                             : variable.path("value").asText());
         }
         for (Map.Entry<String, String> variable : environment.entrySet()) {
-            variable.setValue(here(pod, variable.getValue()));
+            variable.setValue(localize(pod, variable.getValue()));
         }
-        pods.put(pod, processes.start("", environment, DistTest.flagsOfTheImage()));
+        pods.put(pod, processes.start("", environment, DistTest.imageJvmFlags()));
     }
 
     /** Maps a pod's directory, port or addresses to their local equivalents. */
-    private String here(String pod, String value) throws IOException {
+    private String localize(String pod, String value) throws IOException {
         for (JsonNode mount : container.path("volumeMounts")) {
             String path = mount.path("mountPath").asText();
             if (value.startsWith(path + "/") || value.equals(path)) {
@@ -106,16 +108,16 @@ class StatefulSetIT {
     }
 
     private Path mounted(String pod, String volume, String path) throws IOException {
-        Path folder = Files.createDirectories(processes.directory().resolve(pod + path));
-        for (JsonNode each : set.at("/template/spec/volumes")) {
-            if (each.path("name").asText().equals(volume) && each.has("secret")) {
+        Path directory = Files.createDirectories(processes.directory().resolve(pod + path));
+        for (JsonNode candidate : set.at("/template/spec/volumes")) {
+            if (candidate.path("name").asText().equals(volume) && candidate.has("secret")) {
                 for (var content :
-                        secret(each.at("/secret/secretName").asText()).entrySet()) {
-                    Files.writeString(folder.resolve(content.getKey()), content.getValue());
+                        secret(candidate.at("/secret/secretName").asText()).entrySet()) {
+                    Files.writeString(directory.resolve(content.getKey()), content.getValue());
                 }
             }
         }
-        return folder;
+        return directory;
     }
 
     private Map<String, String> certificate = Map.of();
@@ -152,12 +154,14 @@ class StatefulSetIT {
     }
 
     private void awaitReady(String pod) {
-        await(pod).atMost(NodeProcess.SOON).until(() -> probe(pod, "readinessProbe"));
+        await(pod).atMost(NodeProcess.TIMEOUT).until(() -> probe(pod, "readinessProbe"));
     }
 
-    private String curl(String pod, String port, String scheme, String path, String... more) throws Exception {
+    private String curl(String pod, String port, String scheme, String path, String... extraArguments)
+            throws Exception {
         String address = scheme + "://localhost:" + ports.get(pod + " " + port) + path;
-        return Processes.curl(Path.of("."), Stream.concat(Stream.of("-k", "-m", "10", address), Stream.of(more)));
+        return Processes.curl(
+                Path.of("."), Stream.concat(Stream.of("-k", "-m", "10", address), Stream.of(extraArguments)));
     }
 
     private String request(String pod, String path, String body) throws Exception {
@@ -172,7 +176,7 @@ class StatefulSetIT {
         for (String pod : highestFirst) {
             NodeProcess old = pods.get(pod);
             assertThat(old.terminate()).as("%s", old).isZero();
-            assertThat(old.complaints()).isEmpty();
+            assertThat(old.warnings()).isEmpty();
             for (String other : names()) {
                 if (!other.equals(pod)) {
                     awaitReady(other);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class StatusCommandTest {
     @Test
-    void whatTheSilentMembersMeanIsSaid() {
+    void reportsImpactOfUnreachableMembers() {
         assertThat(shortage(true, true, true)).isNull();
         assertThat(shortage(true, false, true)).isEqualTo("n2 is not reached: one more failure stops the queue");
         assertThat(shortage(true, false, true, true, true)).isEqualTo("n2 is not reached: a majority is left");
@@ -35,6 +35,6 @@ class StatusCommandTest {
                     .put("voter", true)
                     .put("reachable", reached);
         }
-        return StatusCommand.shortage(members);
+        return StatusCommand.quorumWarning(members);
     }
 }

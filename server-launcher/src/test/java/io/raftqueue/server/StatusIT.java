@@ -14,8 +14,8 @@ class StatusIT {
     /** The removed node still knows the leader, but cannot serve messages. */
     @Test
     @Tag("slow")
-    void printsTheMembersAsATableAndThatTheOneThatWasRemovedDoesNotServe() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void printsMemberTableAndReportsRemovedNode() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
 
         NodeProcess status = processes.start("status " + cluster.httpAddress(1));
 
@@ -40,7 +40,7 @@ class StatusIT {
     }
 
     @Test
-    void aNodeThatWaitsHasNoLeaderAndThatIsExitCodeOne() throws Exception {
+    void nodeWaitingToJoinGivesExitCodeOne() throws Exception {
         int http = processes.freePort();
         processes
                 .start("-id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.Login;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,10 +26,10 @@ class StatusWatchTest {
         return new ObjectMapper().readTree(text.replace('\'', '"'));
     }
 
-    private static ClusterView.Node node(String release, String notReady, String troubles) throws IOException {
+    private static ClusterView.Node node(String release, String notReady, String problems) throws IOException {
         String metrics = "# HELP x\nraftqueue_build_info{version=\"" + release + "\"} 1\nraftqueue_disk_free_bytes "
                 + (5L << 30) + "\n";
-        return ClusterView.node(notReady, metrics, json(troubles));
+        return ClusterView.node(notReady, metrics, json(problems));
     }
 
     private static JsonNode queue(String name, long ready, long taken, int dead, long age) throws IOException {
@@ -47,22 +47,22 @@ class StatusWatchTest {
         return json(all.toString());
     }
 
-    private static List<String> wrong(JsonNode round) {
+    private static List<String> problems(JsonNode round) {
         var all = new ArrayList<String>();
         round.path("wrong").forEach(text -> all.add(text.asText()));
         return all;
     }
 
     @Test
-    void nothingIsWrong() throws IOException {
+    void healthyClusterHasNoProblems() throws IOException {
         var watch = new StatusWatch(null, null, Duration.ZERO);
         var view = new ClusterView(
                 members(true),
                 json("{'cluster':'3f2a','leader':'node01'}"),
                 json("[" + queue("orders", 2, 5, 0, 90_000) + "]"),
                 Map.of("node01", node("0.2.0", null, "[]"), "node02", node("0.2.0", null, "[]")));
-        JsonNode round = watch.round(view);
-        assertThat(wrong(round)).isEmpty();
+        JsonNode round = watch.report(view);
+        assertThat(problems(round)).isEmpty();
         assertThat(StatusWatch.lines(round))
                 .contains("no problems found")
                 .anyMatch(line -> line.matches("node01 +Follower +0.2.0 +- +5.0 GiB +-"))
@@ -70,17 +70,17 @@ class StatusWatchTest {
     }
 
     @Test
-    void theWorstComesFirstAndWhatNodesAgreeOnIsSaidOnce() throws IOException {
-        String away = "{'grave':true,'what':'node03 is not reached','cure':'Start it again.'}";
+    void problemsAreSortedBySeverityAndDeduplicated() throws IOException {
+        String unreachable = "{'grave':true,'what':'node03 is not reached','cure':'Start it again.'}";
         String slow = "{'grave':false,'what':'The disk of node01 is slow','cure':'Check what else is writing to it.'}";
         var view = new ClusterView(
                 members(false),
                 json("{'cluster':'3f2a','leader':'node01'}"),
                 json("[]"),
                 new TreeMap<>(Map.of(
-                        "node01", node("0.3.0", null, "[" + slow + "," + away + "]"),
-                        "node02", node("0.2.0", null, "[" + away + "]"))));
-        assertThat(wrong(new StatusWatch(null, null, Duration.ZERO).round(view)))
+                        "node01", node("0.3.0", null, "[" + slow + "," + unreachable + "]"),
+                        "node02", node("0.2.0", null, "[" + unreachable + "]"))));
+        assertThat(problems(new StatusWatch(null, null, Duration.ZERO).report(view)))
                 .containsExactly(
                         "node03 is not reached. Start it again.",
                         "The disk of node01 is slow. Check what else is writing to it.",
@@ -89,11 +89,11 @@ class StatusWatchTest {
 
     /** Releases that predate this command report less. */
     @Test
-    void ofOlderNodesItFindsWhatTheStatusOfOneTells() throws IOException {
+    void fallsBackToStatusOfOlderNodes() throws IOException {
         ClusterView.Node older = ClusterView.node("no leader", "", MissingNode.getInstance());
         var view = new ClusterView(
                 members(false), json("{'sends_refused':'node02 is full'}"), json("[]"), Map.of("node01", older));
-        assertThat(wrong(new StatusWatch(null, null, Duration.ZERO).round(view)))
+        assertThat(problems(new StatusWatch(null, null, Duration.ZERO).report(view)))
                 .startsWith(
                         "node01 does not serve: no leader",
                         "node03 is not reached: one more failure stops the queue",
@@ -104,7 +104,7 @@ class StatusWatchTest {
     }
 
     @Test
-    void aRealNodeSaysItInItsWords() throws Exception {
+    void showsProblemsReportedByRealNode() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
@@ -112,9 +112,10 @@ class StatusWatchTest {
             node.awaitReady(Duration.ofSeconds(60));
             node.configureQueue("orders", settings -> settings.paused(true), Duration.ofSeconds(10))
                     .join();
-            var client = new ClusterClient(List.of(HostPort.parse(http.address(), HostPort.Use.TO_REACH)), Login.NONE);
-            JsonNode round = new StatusWatch(client, null, Duration.ZERO).round(ClusterView.look(client, threads));
-            assertThat(wrong(round))
+            var client = new ClusterClient(
+                    List.of(HostPort.parse(http.address(), HostPort.Use.CONNECT)), ClientCredentials.NONE);
+            JsonNode round = new StatusWatch(client, null, Duration.ZERO).report(ClusterView.fetch(client, threads));
+            assertThat(problems(round))
                     .contains("orders is paused: 0 messages waiting. Resume when the workers can continue.");
             assertThat(round.at("/members/0/diskFreeBytes").asLong()).isPositive();
         } finally {

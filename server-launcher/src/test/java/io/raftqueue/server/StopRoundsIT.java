@@ -28,60 +28,58 @@ class StopRoundsIT {
     final Processes processes = new Processes();
 
     @Test
-    void aStopLosesNothingAndAnswersEverybody() throws Exception {
-        var cluster = new SeedCluster(processes).startAll();
+    void gracefulShutdownLosesNothingAndRespondsToAll() throws Exception {
+        var cluster = new ThreeNodeCluster(processes).startAll();
         cluster.send(0, "0"); // creates the queue
         assertThat(cluster.receive(0)).isEqualTo("0");
         var random = new Random(SEED);
-        WaitingClients clients = processes.own(WaitingClients.start(cluster, SEED));
+        LongPollClients clients = processes.register(LongPollClients.start(cluster, SEED));
 
         for (int round = 0; round < ROUNDS; round++) {
             int victim = victim(round, cluster, random);
-            String story = "round %d, %s, seed %d".formatted(round, SeedCluster.id(victim), SEED);
+            String scenario = "round %d, %s, seed %d".formatted(round, ThreeNodeCluster.id(victim), SEED);
             boolean quiet = round % 2 == 1;
-            clients.awaitServed(victim, 20 + random.nextInt(200), story);
-            clients.quiet(quiet);
-            awaitWaiting(clients, victim, quiet ? READ_NANOS : 0, story);
+            clients.awaitServed(victim, 20 + random.nextInt(200), scenario);
+            clients.setQuiet(quiet);
+            awaitWaiting(clients, victim, quiet ? READ_NANOS : 0, scenario);
 
             long stopped = System.nanoTime();
             assertThat(cluster.node(victim).terminate())
-                    .as("exit code, %s", story)
+                    .as("exit code, %s", scenario)
                     .isZero();
-            assertThat(cluster.node(victim).complaints()).as(story).isEmpty();
-            clients.gone(victim);
-            long gone = System.nanoTime();
-            clients.quiet(false);
-            assertThat(clients.cutOff().stream()
+            assertThat(cluster.node(victim).warnings()).as(scenario).isEmpty();
+            clients.onNodeStopped(victim);
+            long exited = System.nanoTime();
+            clients.setQuiet(false);
+            assertThat(clients.drainInterrupted().stream()
                             .filter(cut -> cut.call().node() != victim
                                     || cut.call().called() < stopped - READ_NANOS
-                                    || cut.call().called() > gone)
-                            .map(cut -> cut.seenFrom(stopped)))
-                    .as("interrupted although read before the SIGTERM, %s", story)
+                                    || cut.call().called() > exited)
+                            .map(cut -> cut.relativeTo(stopped)))
+                    .as("interrupted although read before the SIGTERM, %s", scenario)
                     .isEmpty();
 
             cluster.start(victim);
-            cluster.awaitComplete();
+            cluster.awaitFormed();
         }
         for (int node = 0; node < 3; node++) {
             clients.awaitServed(node, 20, "after all rounds, seed " + SEED);
         }
 
-        assertThat(clients.verdictsAfterDraining(random.nextInt(3)))
-                .as("seed %d", SEED)
-                .isEmpty();
+        assertThat(clients.drainAndCheck(random.nextInt(3))).as("seed %d", SEED).isEmpty();
     }
 
     /** Cycles through the leader, a follower twice, and the leader. */
-    private static int victim(int round, SeedCluster cluster, Random random) {
+    private static int victim(int round, ThreeNodeCluster cluster, Random random) {
         int leader = cluster.leader();
         return round % 4 == 0 || round % 4 == 3 ? leader : (leader + 1 + random.nextInt(2)) % 3;
     }
 
     /** Waits until the node has several takes of at least this age in flight. */
-    private static void awaitWaiting(WaitingClients clients, int node, long ageNanos, String story) {
-        await("takes in flight, " + story)
-                .atMost(NodeProcess.SOON)
+    private static void awaitWaiting(LongPollClients clients, int node, long ageNanos, String scenario) {
+        await("takes in flight, " + scenario)
+                .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(1))
-                .until(() -> clients.takesUnderWay(node, ageNanos) >= 3);
+                .until(() -> clients.takesInFlight(node, ageNanos) >= 3);
     }
 }

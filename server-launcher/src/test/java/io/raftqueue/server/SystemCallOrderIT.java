@@ -36,14 +36,15 @@ class SystemCallOrderIT {
     final Processes processes = new Processes();
 
     private SystemCalls trace(NodeProcess node) throws IOException, InterruptedException {
-        return processes.own(SystemCalls.of(node.pid(), processes.directory().resolve(node.pid() + ".strace")));
+        return processes.register(
+                SystemCalls.of(node.pid(), processes.directory().resolve(node.pid() + ".strace")));
     }
 
     /** Returns the latest of the calls that completed before the given one started, or null if there is none. */
     private static Call last(List<Call> calls, Call before) {
         return calls.stream()
-                .filter(call -> call.ended() < before.began() && call.result() >= 0)
-                .max(Comparator.comparingInt(Call::began))
+                .filter(call -> call.endLine() < before.startLine() && call.result() >= 0)
+                .max(Comparator.comparingInt(Call::startLine))
                 .orElse(null);
     }
 
@@ -52,8 +53,8 @@ class SystemCallOrderIT {
         return calls.stream()
                 .anyMatch(call -> call.isForce()
                         && call.file().equals(write.file())
-                        && call.began() > write.ended()
-                        && call.ended() < later.began()
+                        && call.startLine() > write.endLine()
+                        && call.endLine() < later.startLine()
                         && call.result() == 0);
     }
 
@@ -63,11 +64,11 @@ class SystemCallOrderIT {
                 .toList();
     }
 
-    private record Told(RaftMessage message, Call call) {}
+    private record SentMessage(RaftMessage message, Call call) {}
 
     /** Decodes the Raft messages written to sockets. Each is wrapped in a peer message, which is wrapped in a frame. */
-    private static List<Told> told(List<Call> calls) {
-        var told = new ArrayList<Told>();
+    private static List<SentMessage> sentMessages(List<Call> calls) {
+        var sent = new ArrayList<SentMessage>();
         for (Call call : calls) {
             ByteBuffer bytes = ByteBuffer.wrap(call.isSocket() ? call.bytes() : new byte[0]);
             while (bytes.remaining() > 8) {
@@ -84,11 +85,11 @@ class SystemCallOrderIT {
                     payload.position(payload.position() + 16);
                     byte[] message = new byte[payload.getInt()];
                     payload.get(message);
-                    told.add(new Told(RaftMessageCodec.decode(message).message(), call));
+                    sent.add(new SentMessage(RaftMessageCodec.decode(message).message(), call));
                 }
             }
         }
-        return told;
+        return sent;
     }
 
     /** Maps each entry's index to the call that wrote it. */
@@ -111,7 +112,7 @@ class SystemCallOrderIT {
     @Test
     void anEntryIsForcedBeforeTheFollowerAcknowledgesIt() throws Exception {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        var cluster = new SeedCluster(processes).startAll();
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         SystemCalls trace = trace(cluster.node((leader + 1) % 3));
         for (int i = 0; i < 100; i++) {
@@ -121,11 +122,11 @@ class SystemCallOrderIT {
 
         Map<Long, Call> entries = entries(calls);
         int checked = 0;
-        for (Told told : told(calls)) {
-            if (told.message() instanceof AppendResponse ack && entries.containsKey(ack.durable())) {
+        for (SentMessage sent : sentMessages(calls)) {
+            if (sent.message() instanceof AppendResponse ack && entries.containsKey(ack.durable())) {
                 Call write = entries.get(ack.durable());
-                assertThat(forcedBetween(calls, write, told.call()))
-                        .as("entry %d: %s, forced, then %s", ack.durable(), write, told.call())
+                assertThat(forcedBetween(calls, write, sent.call()))
+                        .as("entry %d: %s, forced, then %s", ack.durable(), write, sent.call())
                         .isTrue();
                 checked++;
             }
@@ -135,35 +136,35 @@ class SystemCallOrderIT {
     }
 
     @Test
-    void termAndVoteAreForcedBeforeTheVoteIsToldOrAskedFor() throws Exception {
+    void termAndVoteAreForcedBeforeVoteIsGrantedOrRequested() throws Exception {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        var cluster = new SeedCluster(processes).startAll();
+        var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
         List<SystemCalls> both = List.of(trace(cluster.node((leader + 1) % 3)), trace(cluster.node((leader + 2) % 3)));
         cluster.node(leader).kill();
         cluster.leader();
 
         int granted = 0;
-        int asked = 0;
+        int requested = 0;
         for (SystemCalls trace : both) {
             List<Call> calls = trace.stop();
-            for (Told told : told(calls)) {
-                boolean grants = told.message() instanceof VoteResponse vote && vote.granted();
-                boolean asks = told.message() instanceof VoteRequest;
-                if (grants || asks) {
-                    Call write = last(firstSlots(calls), told.call());
-                    assertThat(write).as("written before %s", told).isNotNull();
-                    assertThat(forcedBetween(calls, write, told.call()))
-                            .as("%s, forced, then %s", write, told)
+            for (SentMessage sent : sentMessages(calls)) {
+                boolean grants = sent.message() instanceof VoteResponse vote && vote.granted();
+                boolean requests = sent.message() instanceof VoteRequest;
+                if (grants || requests) {
+                    Call write = last(firstSlots(calls), sent.call());
+                    assertThat(write).as("written before %s", sent).isNotNull();
+                    assertThat(forcedBetween(calls, write, sent.call()))
+                            .as("%s, forced, then %s", write, sent)
                             .isTrue();
                     granted += grants ? 1 : 0;
-                    asked += asks ? 1 : 0;
+                    requested += requests ? 1 : 0;
                 }
             }
         }
-        System.out.printf("fdatasync before the vote: %d votes granted, %d requested%n", granted, asked);
+        System.out.printf("fdatasync before the vote: %d votes granted, %d requested%n", granted, requested);
         assertThat(granted).isPositive();
-        assertThat(asked).isPositive();
+        assertThat(requested).isPositive();
     }
 
     /**
@@ -178,7 +179,7 @@ class SystemCallOrderIT {
         return first;
     }
 
-    private NodeProcess single() {
+    private NodeProcess startSingleNode() {
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
                         .formatted(processes.freePort(), processes.freePort()));
@@ -186,37 +187,37 @@ class SystemCallOrderIT {
     }
 
     @Test
-    void anEntryIsForcedBeforeTheClientsAnswer() throws Exception {
+    void entryIsForcedBeforeClientResponse() throws Exception {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        NodeProcess node = single();
+        NodeProcess node = startSingleNode();
         SystemCalls trace = trace(node);
         for (int i = 0; i < 100; i++) {
-            assertThat(node.post("/send", SeedCluster.comment("m" + i)).status())
+            assertThat(node.post("/send", ThreeNodeCluster.comment("m" + i)).status())
                     .isEqualTo(201);
         }
         List<Call> calls = trace.stop();
 
-        List<Call> answers = calls.stream()
+        List<Call> responses = calls.stream()
                 .filter(call -> call.isSocket()
                         && new String(call.bytes(), StandardCharsets.ISO_8859_1).startsWith("HTTP/1.1 201"))
                 .toList();
-        assertThat(answers).hasSize(100);
+        assertThat(responses).hasSize(100);
         Call earlier = null;
-        for (Call answer : answers) {
-            Call write = last(writesOf(calls, SEGMENT), answer);
+        for (Call response : responses) {
+            Call write = last(writesOf(calls, SEGMENT), response);
             assertThat(write).isNotNull().isNotEqualTo(earlier);
-            assertThat(forcedBetween(calls, write, answer))
-                    .as("%s, forced, then %s", write, answer)
+            assertThat(forcedBetween(calls, write, response))
+                    .as("%s, forced, then %s", write, response)
                     .isTrue();
             earlier = write;
         }
-        System.out.println("fdatasync before 201: " + answers.size() + " responses");
+        System.out.println("fdatasync before 201: " + responses.size() + " responses");
     }
 
     @Test
-    void aSnapshotAndItsNameAreForcedBeforeAnythingOlderGoes() throws Exception {
+    void snapshotAndRenameAreForcedBeforeOlderFilesAreDeleted() throws Exception {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
-        NodeProcess node = single();
+        NodeProcess node = startSingleNode();
         String message = "x".repeat(20_000);
         for (int i = 0; i < 1_500; i++) { // fills several segments; Raft itself retains the last 1,000 entries
             assertThat(node.post("/queues/default/messages", message).status()).isEqualTo(201);
@@ -225,43 +226,44 @@ class SystemCallOrderIT {
         while (node.post("/queues/default/receive?max=100", "").status() == 200) {}
         assertThat(node.post("/snapshot", "").status()).isEqualTo(204);
         Path first = processes.directory().resolve("tmp/node01/log-000000000001.seg");
-        await("a segment is deleted").atMost(NodeProcess.SOON).until(() -> !Files.exists(first));
+        await("a segment is deleted").atMost(NodeProcess.TIMEOUT).until(() -> !Files.exists(first));
         List<Call> calls = trace.stop();
 
         List<Call> renames = calls.stream()
                 .filter(call -> call.name().startsWith("rename"))
-                .filter(call -> to(call).matches("snapshot-\\d+.*"))
+                .filter(call -> targetName(call).matches("snapshot-\\d+.*"))
                 .toList();
-        List<Call> gone = calls.stream()
+        List<Call> deleted = calls.stream()
                 .filter(call -> call.name().startsWith("unlink") && call.result() == 0)
-                .filter(call -> to(call).matches(SEGMENT + "|snapshot-\\d+\\.?\\w*") && !to(call).endsWith(".tmp"))
+                .filter(call -> targetName(call).matches(SEGMENT + "|snapshot-\\d+\\.?\\w*")
+                        && !targetName(call).endsWith(".tmp"))
                 .toList();
-        assertThat(gone).isNotEmpty();
-        for (Call unlink : gone) {
+        assertThat(deleted).isNotEmpty();
+        for (Call unlink : deleted) {
             Call published = last(renames, unlink);
             assertThat(published).as("a snapshot before %s", unlink).isNotNull();
             assertThat(calls.stream()
                             .anyMatch(call -> call.isForce()
-                                    && call.isOn(to(published) + "\\.tmp")
-                                    && call.ended() < published.began()
+                                    && call.isOn(targetName(published) + "\\.tmp")
+                                    && call.endLine() < published.startLine()
                                     && call.result() == 0))
                     .as("forced before %s", published)
                     .isTrue();
             assertThat(calls.stream()
                             .anyMatch(call -> call.isForce()
                                     && call.isOn("node01")
-                                    && call.began() > published.ended()
-                                    && call.ended() < unlink.began()
+                                    && call.startLine() > published.endLine()
+                                    && call.endLine() < unlink.startLine()
                                     && call.result() == 0))
                     .as("the directory forced between %s and %s", published, unlink)
                     .isTrue();
         }
         System.out.println("snapshot forced, renamed, directory forced, then deleted: "
-                + gone.stream().map(SystemCallOrderIT::to).toList());
+                + deleted.stream().map(SystemCallOrderIT::targetName).toList());
     }
 
     /** Returns the file name of the call's last path argument. */
-    private static String to(Call call) {
+    private static String targetName(Call call) {
         String path =
                 call.texts().isEmpty() ? "" : call.texts().get(call.texts().size() - 1);
         return path.substring(path.lastIndexOf('/') + 1);

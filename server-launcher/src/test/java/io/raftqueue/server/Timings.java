@@ -7,8 +7,8 @@ import java.util.List;
 final class Timings {
     private final List<Long> millis = new ArrayList<>();
 
-    void addSince(long beganNanos) {
-        add((System.nanoTime() - beganNanos) / 1_000_000);
+    void addSince(long startNanos) {
+        add((System.nanoTime() - startNanos) / 1_000_000);
     }
 
     void add(long milliseconds) {

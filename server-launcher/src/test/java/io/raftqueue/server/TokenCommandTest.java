@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** {@code queue token} creates a token with the requested permissions and stores no secret in the access file. */
 class TokenCommandTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
     private Path file() {
-        return folder.resolve("access.txt");
+        return directory.resolve("access.txt");
     }
 
     private int token(String... arguments) {
@@ -57,14 +57,14 @@ class TokenCommandTest {
     }
 
     @Test
-    void saysWhenOthersCanReadWhereTheTokenWent() throws Exception {
-        Path stdout = Files.createSymbolicLink(folder.resolve("stdout"), folder.resolve("shop.token"));
-        assertThat(TokenCommand.exposed(stdout)).isNull();
-        Path file = Files.createFile(folder.resolve("shop.token")).toRealPath();
+    void warnsWhenTokenFileIsWorldReadable() throws Exception {
+        Path stdout = Files.createSymbolicLink(directory.resolve("stdout"), directory.resolve("shop.token"));
+        assertThat(TokenCommand.exposureWarning(stdout)).isNull();
+        Path file = Files.createFile(directory.resolve("shop.token")).toRealPath();
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
-        assertThat(TokenCommand.exposed(stdout)).endsWith(": chmod 600 " + file);
+        assertThat(TokenCommand.exposureWarning(stdout)).endsWith(": chmod 600 " + file);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(TokenCommand.exposed(stdout)).isNull();
+        assertThat(TokenCommand.exposureWarning(stdout)).isNull();
     }
 
     @ParameterizedTest
@@ -78,10 +78,10 @@ class TokenCommandTest {
                 "shop send receive | separate roles with commas, as in send,receive",
                 "shop send a/b | queue \"a/b\" is malformed",
             })
-    void refusesWhatNoNodeWouldRead(String line, String why) {
+    void rejectsInvalidArguments(String line, String expectedError) {
         assertThat(token(line.split(" "))).isEqualTo(CommandFailure.USAGE);
 
-        assertThat(err.toString()).contains(why);
+        assertThat(err.toString()).contains(expectedError);
         assertThat(file()).doesNotExist();
     }
 }

@@ -22,20 +22,20 @@ class WorkIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    private SeedCluster cluster;
+    private ThreeNodeCluster cluster;
 
     @Test
-    void everyMessageIsWorkedOn() throws Exception {
-        cluster = new SeedCluster(processes).startAll();
+    void everyMessageIsProcessed() throws Exception {
+        cluster = new ThreeNodeCluster(processes).startAll();
         commandsAreKilledAndTheLeaderDies();
-        ctrlCLetsThemEnd();
-        aSecondSignalGivesTheirMessagesBackAtOnce();
-        theyEndWithAWorkerThatIsKilled();
-        aTerminalThatClosesLetsThemEnd();
-        aCommandThatRunsTooLongEnds();
-        nothingStaysLeasedByWhatIsStopped();
-        itEndsWhenNobodyReadsWhatCommandsPrint();
-        noMessageIsToBlameForACommandThatCannotRun();
+        ctrlCLetsCommandsFinish();
+        secondSignalReleasesMessagesImmediately();
+        commandsExitWhenWorkerIsKilled();
+        closedTerminalLetsCommandsFinish();
+        commandIsKilledOnTimeout();
+        stoppedCommandsLeaveNoLeases();
+        workerExitsOnBrokenPipe();
+        unrunnableCommandFailsNoMessage();
     }
 
     private void script(String name, String... lines) throws IOException {
@@ -44,13 +44,13 @@ class WorkIT {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
     }
 
-    private List<String> said(String file) throws IOException {
+    private List<String> linesOf(String file) throws IOException {
         Path path = processes.directory().resolve(file);
         return Files.exists(path) ? Files.readAllLines(path) : List.of();
     }
 
-    private void awaitSaid(String file, int lines) {
-        await(file).atMost(NodeProcess.SOON).until(() -> said(file).size() >= lines);
+    private void awaitLines(String file, int lines) {
+        await(file).atMost(NodeProcess.TIMEOUT).until(() -> linesOf(file).size() >= lines);
     }
 
     private void send(String queue, int messages) throws Exception {
@@ -62,7 +62,7 @@ class WorkIT {
                 .isEqualTo(201);
     }
 
-    private String line(String queue, int parallel, String script) {
+    private String workCommand(String queue, int parallel, String script) {
         return "work %s --parallel=%d --server=%s,%s,%s -- ./%s"
                 .formatted(
                         queue,
@@ -73,7 +73,7 @@ class WorkIT {
                         script);
     }
 
-    private JsonNode figures(String queue) throws Exception {
+    private JsonNode stats(String queue) throws Exception {
         return cluster.node(1).get("/queues/" + queue).json();
     }
 
@@ -87,98 +87,99 @@ class WorkIT {
                         .awaitExit())
                 .isZero();
         send("orders", 200);
-        NodeProcess worker = processes.start(line("orders", 8, "ship.sh"));
-        awaitSaid("shipped", 40);
+        NodeProcess worker = processes.start(workCommand("orders", 8, "ship.sh"));
+        awaitLines("shipped", 40);
         int leader = cluster.leader();
         cluster.node(leader).kill();
-        awaitSaid("shipped", 100);
+        awaitLines("shipped", 100);
         cluster.start(leader);
 
         await("all shipped")
-                .atMost(NodeProcess.SOON)
-                .until(() -> said("shipped").stream().distinct().count() == 200);
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> linesOf("shipped").stream().distinct().count() == 200);
         assertThat(worker.terminate()).isZero();
-        cluster.awaitComplete();
-        assertThat(figures("orders").path("acked").asInt()).isEqualTo(200);
+        cluster.awaitFormed();
+        assertThat(stats("orders").path("acked").asInt()).isEqualTo(200);
     }
 
-    private void ctrlCLetsThemEnd() throws Exception {
+    private void ctrlCLetsCommandsFinish() throws Exception {
         script("slow.sh", "echo $body >> begun", "sleep 1", "echo $body >> ended");
         send("slow", 5);
-        NodeProcess worker = processes.start(line("slow", 2, "slow.sh"));
-        awaitSaid("begun", 2);
+        NodeProcess worker = processes.start(workCommand("slow", 2, "slow.sh"));
+        awaitLines("begun", 2);
 
         assertThat(worker.interrupt()).isZero();
 
-        assertThat(said("ended")).containsExactlyInAnyOrderElementsOf(said("begun"));
-        assertThat(figures("slow").path("leased").asInt()).isZero();
-        assertThat(figures("slow").path("depth").asInt())
-                .isEqualTo(5 - said("ended").size());
+        assertThat(linesOf("ended")).containsExactlyInAnyOrderElementsOf(linesOf("begun"));
+        assertThat(stats("slow").path("leased").asInt()).isZero();
+        assertThat(stats("slow").path("depth").asInt())
+                .isEqualTo(5 - linesOf("ended").size());
     }
 
-    private void aSecondSignalGivesTheirMessagesBackAtOnce() throws Exception {
+    private void secondSignalReleasesMessagesImmediately() throws Exception {
         script("endless.sh", "echo $$ >> endless", "sleep 1000");
         send("endless", 3);
-        NodeProcess worker = processes.start(line("endless", 3, "endless.sh"));
-        awaitSaid("endless", 3);
+        NodeProcess worker = processes.start(workCommand("endless", 3, "endless.sh"));
+        awaitLines("endless", 3);
         ProcessHandle process = ProcessHandle.of(worker.pid()).orElseThrow();
         process.destroy();
         await("the first signal")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> worker.err().stream().anyMatch(line -> line.contains("waiting for 3 running")));
         Thread.sleep(600); // an earlier signal would count as a repeat of the first
         process.destroy();
 
         assertThat(worker.awaitExit()).isZero();
 
-        assertThat(figures("endless").path("depth").asInt()).isEqualTo(3);
-        awaitEnded();
+        assertThat(stats("endless").path("depth").asInt()).isEqualTo(3);
+        awaitCommandsExited();
     }
 
-    private void awaitEnded() {
+    private void awaitCommandsExited() {
         await("the commands have exited")
-                .atMost(NodeProcess.SOON)
-                .until(() -> said("endless").stream()
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> linesOf("endless").stream()
                         .noneMatch(pid -> ProcessHandle.of(Long.parseLong(pid))
                                 .map(ProcessHandle::isAlive)
                                 .orElse(false)));
     }
 
-    private void theyEndWithAWorkerThatIsKilled() throws Exception {
-        NodeProcess worker = processes.start(line("endless", 3, "endless.sh"));
-        awaitSaid("endless", 6);
+    private void commandsExitWhenWorkerIsKilled() throws Exception {
+        NodeProcess worker = processes.start(workCommand("endless", 3, "endless.sh"));
+        awaitLines("endless", 6);
 
         worker.kill();
 
-        awaitEnded();
+        awaitCommandsExited();
     }
 
-    private void aTerminalThatClosesLetsThemEnd() throws Exception {
+    private void closedTerminalLetsCommandsFinish() throws Exception {
         var python = List.of("python3", "-c", "import pty, sys; pty.spawn(sys.argv[1:])");
         assumeTrue(new ProcessBuilder("python3", "-c", "import pty").start().waitFor() == 0, "there is no python3");
         script("last.sh", "echo $body >> last-begun", "sleep 2", "echo $body >> last-ended");
         send("last", 1);
         Launch plain = Launch.plain();
         NodeProcess terminal = processes.start(
-                line("last", 1, "last.sh"),
-                new Launch(python, plain.environment(), plain.jvmFlags(), plain.program(), plain.door()));
-        awaitSaid("last-begun", 1);
+                workCommand("last", 1, "last.sh"),
+                new Launch(python, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint()));
+        awaitLines("last-begun", 1);
 
         terminal.kill();
 
         await("the message is acknowledged")
-                .atMost(NodeProcess.SOON)
-                .until(() -> figures("last").path("acked").asInt() == 1);
-        assertThat(said("last-ended")).hasSize(1);
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> stats("last").path("acked").asInt() == 1);
+        assertThat(linesOf("last-ended")).hasSize(1);
     }
 
-    private void aCommandThatRunsTooLongEnds() throws Exception {
+    private void commandIsKilledOnTimeout() throws Exception {
         send("late", 1);
-        NodeProcess worker = processes.start(line("late", 1, "endless.sh").replace(" -- ", " --timeout=1s -- "));
+        NodeProcess worker =
+                processes.start(workCommand("late", 1, "endless.sh").replace(" -- ", " --timeout=1s -- "));
 
         await("the message is redelivered")
-                .atMost(NodeProcess.SOON)
-                .until(() -> figures("late").path("redelivered").asInt() > 0);
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> stats("late").path("redelivered").asInt() > 0);
         assertThat(worker.terminate()).isZero();
     }
 
@@ -186,69 +187,69 @@ class WorkIT {
      * Stops the command with SIGTERM through its handle, because {@link Process#destroy} would discard its final
      * output.
      */
-    private static int stopped(NodeProcess command) throws InterruptedException {
+    private static int terminate(NodeProcess command) throws InterruptedException {
         ProcessHandle.of(command.pid()).ifPresent(ProcessHandle::destroy);
         return command.awaitExit();
     }
 
-    private void nothingStaysLeasedByWhatIsStopped() throws Exception {
+    private void stoppedCommandsLeaveNoLeases() throws Exception {
         send("many", 1_000);
         send("many", 1_000);
         String server = " --server=" + cluster.httpAddress(0);
         NodeProcess move = processes.start("move many moved" + server);
         await("some are moved")
-                .atMost(NodeProcess.SOON)
-                .until(() -> figures("moved").path("depth").asInt() > 0);
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> stats("moved").path("depth").asInt() > 0);
 
-        assertThat(stopped(move)).isEqualTo(143);
+        assertThat(terminate(move)).isEqualTo(143);
 
-        assertThat(figures("many").path("leased").asInt()).isZero();
-        int moved = figures("moved").path("depth").asInt();
+        assertThat(stats("many").path("leased").asInt()).isZero();
+        int moved = stats("moved").path("depth").asInt();
         assertThat(move.out()).containsExactly("{\"moved\":" + moved + "}");
-        assertThat(figures("many").path("depth").asInt()).isEqualTo(2_000 - moved);
+        assertThat(stats("many").path("depth").asInt()).isEqualTo(2_000 - moved);
 
         NodeProcess receive = processes.start("receive many --max=5000" + server);
         receive.awaitLine(".*");
 
-        assertThat(stopped(receive)).isIn(0, 143);
+        assertThat(terminate(receive)).isIn(0, 143);
 
-        assertThat(figures("many").path("leased").asInt()).isZero();
-        assertThat(figures("many").path("depth").asInt())
+        assertThat(stats("many").path("leased").asInt()).isZero();
+        assertThat(stats("many").path("depth").asInt())
                 .isEqualTo(2_000 - moved - receive.out().size());
     }
 
-    private void itEndsWhenNobodyReadsWhatCommandsPrint() throws Exception {
+    private void workerExitsOnBrokenPipe() throws Exception {
         script("say.sh", "echo $body");
         send("said", 50);
         Launch plain = Launch.plain();
         NodeProcess pipe = processes.start(
-                line("said", 1, "say.sh"),
+                workCommand("said", 1, "say.sh"),
                 new Launch(
                         List.of("sh", "-c", "\"$0\" \"$@\" | head -n 1"),
                         plain.environment(),
                         plain.jvmFlags(),
                         plain.program(),
-                        plain.door()));
+                        plain.endpoint()));
 
         assertThat(pipe.awaitExit()).isZero();
 
         assertThat(pipe.out()).containsExactly("0");
-        assertThat(figures("said").path("leased").asInt()).isZero();
-        assertThat(figures("said").path("delayed").asInt()).as("failed").isZero();
-        assertThat(figures("said").path("depth").asInt()).isGreaterThan(40);
+        assertThat(stats("said").path("leased").asInt()).isZero();
+        assertThat(stats("said").path("delayed").asInt()).as("failed").isZero();
+        assertThat(stats("said").path("depth").asInt()).isGreaterThan(40);
     }
 
-    private void noMessageIsToBlameForACommandThatCannotRun() throws Exception {
+    private void unrunnableCommandFailsNoMessage() throws Exception {
         script("windows.sh", "cat");
         Path file = processes.directory().resolve("windows.sh");
         Files.writeString(file, Files.readString(file).replace("\n", "\r\n"));
         send("blamed", 3);
 
-        NodeProcess worker = processes.start(line("blamed", 1, "windows.sh"));
+        NodeProcess worker = processes.start(workCommand("blamed", 1, "windows.sh"));
 
         assertThat(worker.awaitExit()).isEqualTo(1);
         assertThat(worker.err()).anyMatch(line -> line.startsWith("./windows.sh cannot be run (exit code 12"));
-        assertThat(figures("blamed").path("depth").asInt()).isEqualTo(3);
-        assertThat(figures("blamed").path("delayed").asInt()).as("failed").isZero();
+        assertThat(stats("blamed").path("depth").asInt()).isEqualTo(3);
+        assertThat(stats("blamed").path("delayed").asInt()).as("failed").isZero();
     }
 }

@@ -24,7 +24,7 @@ import java.util.TreeMap;
  */
 final class WorkerJournals {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int NO_ANSWER = 0;
+    private static final int NO_RESPONSE = 0;
 
     /** Indexed by message id, then by the log entry that leased it. */
     private final Map<Long, TreeMap<Long, Delivery>> deliveries = new HashMap<>();
@@ -35,34 +35,34 @@ final class WorkerJournals {
     /**
      * @param ackStatus the status of its ack, or {@link #NO_RESPONSE} if the worker was killed first
      */
-    private record Delivery(int count, int answer) {}
+    private record Delivery(int count, int ackStatus) {}
 
     void read(Path journal) throws IOException {
         JsonNode leased = null;
         for (String line : Files.readAllLines(journal)) {
             int status = Integer.parseInt(line.substring(0, 3));
             if (leased != null) {
-                if (status < WorkerProcess.REPEATED) {
+                if (status < WorkerProcess.MIN_RETRY_STATUS) {
                     add(leased, status);
                     leased = null;
                 }
             } else if (status == 200) {
                 leased = JSON.readTree(line.substring(4)).path("messages").path(0);
-                add(leased, NO_ANSWER);
+                add(leased, NO_RESPONSE);
             } else if (status != 204) {
                 failed++;
             }
         }
     }
 
-    private void add(JsonNode message, int answer) {
+    private void add(JsonNode message, int ackStatus) {
         byte[] receipt = Base64.getUrlDecoder().decode(message.path("receipt").asText());
         long entry = ByteBuffer.wrap(receipt).getLong(1 + 2 * Long.BYTES);
-        add(message.path("id").asLong(), message.path("deliveryCount").asInt(), entry, answer);
+        add(message.path("id").asLong(), message.path("deliveryCount").asInt(), entry, ackStatus);
     }
 
-    void add(long id, int count, long entry, int answer) {
-        deliveries.computeIfAbsent(id, none -> new TreeMap<>()).put(entry, new Delivery(count, answer));
+    void add(long id, int count, long entry, int ackStatus) {
+        deliveries.computeIfAbsent(id, none -> new TreeMap<>()).put(entry, new Delivery(count, ackStatus));
     }
 
     /**
@@ -72,8 +72,8 @@ final class WorkerJournals {
      * @param leases the total number of leases of these messages
      * @param unanswered the maximum number of lease requests that killed workers had in flight
      */
-    List<String> verdicts(List<Long> sent, long leases, int unanswered) {
-        List<String> verdicts = new ArrayList<>();
+    List<String> violations(List<Long> sent, long leases, int unanswered) {
+        List<String> violations = new ArrayList<>();
         List<Long> late = new ArrayList<>();
         long released = leases;
         long nextLeased = Long.MAX_VALUE;
@@ -81,16 +81,16 @@ final class WorkerJournals {
             long id = sent.get(i);
             TreeMap<Long, Delivery> all = deliveries.getOrDefault(id, new TreeMap<>());
             if (all.isEmpty()) {
-                verdicts.add("lost: no worker got message " + id);
+                violations.add("lost: no worker got message " + id);
                 continue;
             }
             Delivery last = all.lastEntry().getValue();
             released -= last.count;
-            if (last.answer != NO_ANSWER && last.answer != 204) {
-                verdicts.add("lost: no worker acknowledged message " + id + ": " + all);
+            if (last.ackStatus != NO_RESPONSE && last.ackStatus != 204) {
+                violations.add("lost: no worker acknowledged message " + id + ": " + all);
             }
-            if (all.headMap(all.lastKey()).values().stream().anyMatch(before -> before.answer == 204)) {
-                verdicts.add("doubled: message " + id + " was redelivered after its ack: " + all);
+            if (all.headMap(all.lastKey()).values().stream().anyMatch(before -> before.ackStatus == 204)) {
+                violations.add("doubled: message " + id + " was redelivered after its ack: " + all);
             }
             if (all.firstEntry().getValue().count == 1) {
                 if (all.firstKey() > nextLeased) {
@@ -100,12 +100,13 @@ final class WorkerJournals {
             }
         }
         if (late.size() > released) {
-            verdicts.add("order: messages " + late + " came after later ones, and only " + released + " were released");
+            violations.add(
+                    "order: messages " + late + " came after later ones, and only " + released + " were released");
         }
         if (released > unanswered + failed) {
-            verdicts.add("order: " + released + " messages were released, but killed workers had requested only "
+            violations.add("order: " + released + " messages were released, but killed workers had requested only "
                     + unanswered);
         }
-        return verdicts;
+        return violations;
     }
 }

@@ -12,21 +12,21 @@ class WorkerJournalsTest {
 
     private final WorkerJournals journals = new WorkerJournals();
 
-    private List<String> verdicts(long leases) {
-        return journals.verdicts(List.of(1L, 2L, 3L), leases, 1);
+    private List<String> violations(long leases) {
+        return journals.violations(List.of(1L, 2L, 3L), leases, 1);
     }
 
-    private void finds(long leases, String wrong) {
-        assertThat(verdicts(leases)).singleElement().asString().startsWith(wrong);
+    private void assertViolation(long leases, String prefix) {
+        assertThat(violations(leases)).singleElement().asString().startsWith(prefix);
     }
 
     @Test
-    void acceptsWhatComesAgainAfterItsWorkerWasKilled() {
+    void acceptsRedeliveryAfterWorkerWasKilled() {
         journals.add(1, 1, 10, KILLED);
         journals.add(2, 1, 11, ACKED);
         journals.add(3, 1, 12, KILLED); // after its ack had arrived
         journals.add(1, 2, 20, ACKED);
-        assertThat(verdicts(4)).isEmpty();
+        assertThat(violations(4)).isEmpty();
     }
 
     @Test
@@ -34,38 +34,38 @@ class WorkerJournalsTest {
         journals.add(2, 1, 11, ACKED);
         journals.add(1, 1, 12, ACKED);
         journals.add(3, 1, 13, ACKED);
-        assertThat(verdicts(4)).isEmpty();
+        assertThat(violations(4)).isEmpty();
     }
 
     @Test
-    void refusesALateFirstDeliveryOfAMessageThatWasNeverLeasedBefore() {
+    void rejectsLateFirstDeliveryOfNeverLeasedMessage() {
         journals.add(2, 1, 11, ACKED);
         journals.add(1, 1, 12, ACKED);
         journals.add(3, 1, 13, ACKED);
-        finds(3, "order: messages [1] came after later ones");
+        assertViolation(3, "order: messages [1] came after later ones");
     }
 
     @Test
-    void refusesMoreReleasesThanKilledWorkersAskedFor() {
+    void rejectsMoreReleasesThanKilledWorkersRequested() {
         journals.add(1, 1, 10, ACKED);
         journals.add(2, 1, 11, ACKED);
         journals.add(3, 1, 12, ACKED);
-        finds(5, "order: 2 messages were released");
+        assertViolation(5, "order: 2 messages were released");
     }
 
     @Test
-    void refusesADeliveryAfterAnAck() {
+    void rejectsDeliveryAfterAck() {
         journals.add(1, 1, 10, ACKED);
         journals.add(2, 1, 11, ACKED);
         journals.add(3, 1, 12, ACKED);
         journals.add(1, 2, 13, ACKED);
-        finds(4, "doubled: message 1");
+        assertViolation(4, "doubled: message 1");
     }
 
     @Test
-    void refusesWhatNobodyGotOrAcknowledged() {
+    void rejectsUndeliveredOrUnacknowledgedMessages() {
         journals.add(1, 1, 10, ACKED);
         journals.add(2, 1, 11, 409);
-        assertThat(verdicts(2)).hasSize(2).allMatch(verdict -> verdict.startsWith("lost: "));
+        assertThat(violations(2)).hasSize(2).allMatch(violation -> violation.startsWith("lost: "));
     }
 }

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.server.chaos.HttpConnection;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
  */
 final class WorkerProcess {
     /** An ack with this status or higher may not have been applied, and is retried. */
-    static final int REPEATED = 429;
+    static final int MIN_RETRY_STATUS = 429;
 
-    private static final int PATIENCE_MILLIS = 60_000;
+    private static final int TIMEOUT_MILLIS = 60_000;
     private static final Pattern RECEIPT = Pattern.compile("\"receipt\":\"([^\"]+)\"");
 
     private final String queue;
@@ -44,12 +44,12 @@ final class WorkerProcess {
     private void work() {
         try {
             while (true) {
-                Answer leased = ask("/lease?wait=5s");
+                Response leased = post("/lease?wait=5s");
                 Matcher receipt = RECEIPT.matcher(leased.body());
                 if (leased.status() == 200 && receipt.find()) {
-                    Answer acked = ask("/deliveries/" + receipt.group(1) + "/ack");
-                    while (acked.status() >= REPEATED) {
-                        acked = ask("/deliveries/" + receipt.group(1) + "/ack");
+                    Response acked = post("/deliveries/" + receipt.group(1) + "/ack");
+                    while (acked.status() >= MIN_RETRY_STATUS) {
+                        acked = post("/deliveries/" + receipt.group(1) + "/ack");
                     }
                 }
             }
@@ -58,10 +58,10 @@ final class WorkerProcess {
         }
     }
 
-    private Answer ask(String what) throws IOException {
-        Answer answer = node.exchange("POST", queue + what, "", PATIENCE_MILLIS);
-        String line = answer.status() + " " + answer.body().strip() + "\n";
+    private Response post(String path) throws IOException {
+        Response response = node.exchange("POST", queue + path, "", TIMEOUT_MILLIS);
+        String line = response.status() + " " + response.body().strip() + "\n";
         journal.write(line.getBytes(StandardCharsets.UTF_8));
-        return answer;
+        return response;
     }
 }

@@ -22,7 +22,7 @@ import java.util.Set;
  * sha256:HEX ROLES [QUEUES] [rate=100/s]}, and lines such as {@code node04 refused}; {@code #} starts a comment.
  */
 public final class AccessFile {
-    private static final int MOST_BYTES = 16 << 20;
+    private static final int MAX_BYTES = 16 << 20;
 
     private AccessFile() {}
 
@@ -56,10 +56,10 @@ public final class AccessFile {
     }
 
     private static byte[] bytes(Path file, InputStream in) throws IOException {
-        byte[] bytes = in.readNBytes(MOST_BYTES + 1);
-        if (bytes.length > MOST_BYTES) {
+        byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+        if (bytes.length > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    "access file " + file + " has more than " + (MOST_BYTES >> 20) + " MiB: is it the right one?");
+                    "access file " + file + " has more than " + (MAX_BYTES >> 20) + " MiB: is it the right one?");
         }
         return bytes;
     }
@@ -89,14 +89,14 @@ public final class AccessFile {
             // Closing another channel on this file would release the lock.
             byte[] before = bytes(file, Channels.newInputStream(channel));
             boolean midLine = before.length > 0 && before[before.length - 1] != '\n';
-            byte[] more = ((midLine ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8);
-            byte[] after = Arrays.copyOf(before, before.length + more.length);
-            System.arraycopy(more, 0, after, before.length, more.length);
+            byte[] addition = ((midLine ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8);
+            byte[] after = Arrays.copyOf(before, before.length + addition.length);
+            System.arraycopy(addition, 0, after, before.length, addition.length);
             if (parse(file, after).refuses(name)) {
                 throw new IllegalArgumentException("access file " + file + " has a line \"" + name
                         + " refused\", which locks this client out: remove the line, or choose another name");
             }
-            append(channel, before.length, more);
+            append(channel, before.length, addition);
         }
         return token;
     }
@@ -111,11 +111,11 @@ public final class AccessFile {
     }
 
     /** Appends all bytes, or none. */
-    private static void append(FileChannel channel, long end, byte[] more) throws IOException {
+    private static void append(FileChannel channel, long end, byte[] addition) throws IOException {
         try {
-            ByteBuffer buffer = ByteBuffer.wrap(more);
-            for (long at = end; buffer.hasRemaining(); ) {
-                at += channel.write(buffer, at);
+            ByteBuffer buffer = ByteBuffer.wrap(addition);
+            for (long position = end; buffer.hasRemaining(); ) {
+                position += channel.write(buffer, position);
             }
             channel.force(true);
         } catch (IOException e) {

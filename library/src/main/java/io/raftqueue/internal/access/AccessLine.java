@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param perMinute the maximum number of requests per minute; 0 for unlimited
  */
 public record AccessLine(String name, String hash, Set<ClientRole> roles, List<String> queues, long perMinute) {
-    private static final int LONGEST_QUOTE = 60;
+    private static final int MAX_QUOTE_LENGTH = 60;
     private static final String HASH = "sha256:";
     private static final String RATE = "rate=";
     private static final Pattern HEX = Pattern.compile("[0-9a-f]{64}");
@@ -58,7 +58,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
             } else if (queues.isEmpty()) {
                 queues.addAll(queues(word));
             } else {
-                throw new IllegalArgumentException("\"" + shortened(word)
+                throw new IllegalArgumentException("\"" + abbreviate(word)
                         + "\" is one word too many: separate queues with commas, such as orders*,mails");
             }
         }
@@ -86,7 +86,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
     private static long rate(String value) {
         Matcher rate = RATE_VALUE.matcher(value);
         if (!rate.matches() || Long.parseLong(rate.group(1)) == 0) {
-            throw new IllegalArgumentException("rate \"" + shortened(value)
+            throw new IllegalArgumentException("rate \"" + abbreviate(value)
                     + "\" is malformed: it must be a number of requests per second or minute, such as 100/s"
                     + " or 30/m");
         }
@@ -97,7 +97,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         List<String> patterns = List.of(word.split(",", -1));
         for (String pattern : patterns) {
             if (!QUEUES.matcher(pattern).matches()) {
-                throw new IllegalArgumentException("queue \"" + shortened(pattern)
+                throw new IllegalArgumentException("queue \"" + abbreviate(pattern)
                         + "\" is malformed: it must be a name of A-Z a-z 0-9 . _ - in which * matches any "
                         + "characters");
             }
@@ -150,7 +150,7 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
         return name + " " + HASH + hash + " " + allowed() + rate;
     }
 
-    static String shortened(String text) {
-        return text.length() > LONGEST_QUOTE ? text.substring(0, LONGEST_QUOTE) + "…" : text;
+    static String abbreviate(String text) {
+        return text.length() > MAX_QUOTE_LENGTH ? text.substring(0, MAX_QUOTE_LENGTH) + "…" : text;
     }
 }

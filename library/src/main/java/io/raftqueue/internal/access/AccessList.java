@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class AccessList implements RefusedMembers {
     private static final String REFUSED = "refused";
     private static final int DIGEST_DIGITS = 12;
-    private static final int BEGINNING_DIGITS = 16;
-    private static final Pattern BLANKS = Pattern.compile("[\\s\\u00a0\\ufeff]+");
-    private static final Pattern BLANKS_AT_COMMAS = Pattern.compile("[\\s\\u00a0]*,[\\s\\u00a0]*");
+    private static final int PREFIX_DIGITS = 16;
+    private static final Pattern WHITESPACE = Pattern.compile("[\\s\\u00a0\\ufeff]+");
+    private static final Pattern WHITESPACE_AROUND_COMMAS = Pattern.compile("[\\s\\u00a0]*,[\\s\\u00a0]*");
 
     /** Keyed by a prefix of the hash, so that the rest can be compared in constant time. */
     private final Map<String, List<Client>> clients = new HashMap<>();
@@ -65,7 +65,7 @@ public final class AccessList implements RefusedMembers {
         byHash.forEach((hash, lines) -> {
             String name = lines.get(0).name();
             if (!refused.contains(name)) {
-                clients.computeIfAbsent(beginning(hash), none -> new ArrayList<>())
+                clients.computeIfAbsent(hashPrefix(hash), key -> new ArrayList<>())
                         .add(new Client(name, List.copyOf(lines), rates.getOrDefault(name, 0L)));
             }
         });
@@ -75,12 +75,13 @@ public final class AccessList implements RefusedMembers {
     }
 
     private static void add(AccessLine line, Map<String, List<AccessLine>> byHash, Map<String, Long> rates) {
-        List<AccessLine> same = byHash.computeIfAbsent(line.hash(), none -> new ArrayList<>());
-        if (!same.isEmpty() && !same.get(0).name().equals(line.name())) {
+        List<AccessLine> sameHash = byHash.computeIfAbsent(line.hash(), key -> new ArrayList<>());
+        if (!sameHash.isEmpty() && !sameHash.get(0).name().equals(line.name())) {
             throw new IllegalArgumentException("client " + line.name() + " has the token of client "
-                    + same.get(0).name() + ": create a separate one with \"queue token " + line.name() + " ROLES\"");
+                    + sameHash.get(0).name() + ": create a separate one with \"queue token " + line.name()
+                    + " ROLES\"");
         }
-        same.add(line);
+        sameHash.add(line);
         Long rate = line.perMinute() == 0 ? null : rates.put(line.name(), line.perMinute());
         if (rate != null && rate != line.perMinute()) {
             throw new IllegalArgumentException("client " + line.name()
@@ -106,9 +107,9 @@ public final class AccessList implements RefusedMembers {
 
     /** Splits a line into fields, up to a comment. A {@code #} inside a field does not start a comment. */
     static List<String> words(String line) {
-        String joined = BLANKS_AT_COMMAS.matcher(line).replaceAll(",");
+        String joined = WHITESPACE_AROUND_COMMAS.matcher(line).replaceAll(",");
         var words = new ArrayList<String>();
-        for (String word : BLANKS.split(joined, -1)) {
+        for (String word : WHITESPACE.split(joined, -1)) {
             if (word.startsWith("#")) {
                 break;
             } else if (!word.isEmpty()) {
@@ -118,8 +119,8 @@ public final class AccessList implements RefusedMembers {
         return words;
     }
 
-    private static String beginning(String hash) {
-        return hash.substring(0, BEGINNING_DIGITS);
+    private static String hashPrefix(String hash) {
+        return hash.substring(0, PREFIX_DIGITS);
     }
 
     /** Returns the client with this token, or null if there is none. */
@@ -128,12 +129,12 @@ public final class AccessList implements RefusedMembers {
     }
 
     /** Looks up a client of another list in this one. Returns null if its token was removed. */
-    public @Nullable Client same(Client other) {
+    public @Nullable Client lookUp(Client other) {
         return byHash(other.hash());
     }
 
     private @Nullable Client byHash(String hash) {
-        for (Client client : clients.getOrDefault(beginning(hash), List.of())) {
+        for (Client client : clients.getOrDefault(hashPrefix(hash), List.of())) {
             if (MessageDigest.isEqual(ascii(client.hash()), ascii(hash))) {
                 return client;
             }

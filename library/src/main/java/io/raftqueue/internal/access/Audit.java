@@ -6,7 +6,7 @@ import org.slf4j.LoggerFactory;
 /** The audit log, written to the logger {@code io.raftqueue.audit}. Never pass it a payload or a token. */
 public final class Audit {
     private static final Logger LOG = LoggerFactory.getLogger("io.raftqueue.audit");
-    private static final int LONGEST = 2_000;
+    private static final int MAX_LENGTH = 2_000;
 
     private Audit() {}
 
@@ -17,15 +17,15 @@ public final class Audit {
      * @param from its address
      * @param action what happened
      */
-    public static void log(String who, String from, String what) {
-        LOG.info("{} from {}: {}", escaped(who), escaped(from), escaped(what));
+    public static void log(String actor, String from, String action) {
+        LOG.info("{} from {}: {}", escaped(actor), escaped(from), escaped(action));
     }
 
     /** Redacts tokens and escapes the text to one line of ASCII, to prevent log injection. */
-    static String escaped(String given) {
-        String text = Token.hidden(given);
+    static String escaped(String raw) {
+        String text = Token.redact(raw);
         var escaped = new StringBuilder();
-        for (int i = 0; i < Math.min(text.length(), LONGEST); i++) {
+        for (int i = 0; i < Math.min(text.length(), MAX_LENGTH); i++) {
             char c = text.charAt(i);
             if (c == '\\') {
                 escaped.append("\\\\");
@@ -35,6 +35,6 @@ public final class Audit {
                 escaped.append(String.format("\\u%04x", (int) c));
             }
         }
-        return escaped.append(text.length() > LONGEST ? "..." : "").toString();
+        return escaped.append(text.length() > MAX_LENGTH ? "..." : "").toString();
     }
 }

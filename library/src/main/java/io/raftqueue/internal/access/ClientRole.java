@@ -31,7 +31,7 @@ public enum ClientRole {
                 return role;
             }
         }
-        throw new IllegalArgumentException("role \"" + AccessLine.shortened(word) + "\" is unknown: the roles are "
+        throw new IllegalArgumentException("role \"" + AccessLine.abbreviate(word) + "\" is unknown: the roles are "
                 + Arrays.stream(values()).map(ClientRole::word).collect(Collectors.joining(", ")));
     }
 }

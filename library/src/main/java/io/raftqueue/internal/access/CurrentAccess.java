@@ -20,20 +20,20 @@ public final class CurrentAccess implements RefusedMembers {
      * The contents last read, and whether they have been processed (applied or rejected). Only {@link #reload} uses
      * these fields.
      */
-    private byte[] seen;
+    private byte[] lastRead;
 
-    private boolean settled = true;
-    private String unreadable = "";
+    private boolean processed = true;
+    private String lastReadError = "";
 
     /** Reads the file. Throws an IllegalArgumentException that names the file, line, cause and remedy. */
     public CurrentAccess(Path file) {
         this.file = file;
-        this.seen = AccessFile.bytes(file);
-        this.list = AccessFile.parse(file, seen);
-        warnIfNobody();
+        this.lastRead = AccessFile.bytes(file);
+        this.list = AccessFile.parse(file, lastRead);
+        warnIfNoClients();
     }
 
-    private void warnIfNobody() {
+    private void warnIfNoClients() {
         if (list.size() == 0) {
             LOG.warn(
                     "access file {} has no client, so nobody can use the queues: \"queue token NAME ROLES\" adds one",
@@ -59,26 +59,26 @@ public final class CurrentAccess implements RefusedMembers {
      *
      * @return whether new contents were applied
      */
-    public boolean look() {
-        byte[] now;
+    public boolean reload() {
+        byte[] contents;
         try {
-            now = AccessFile.bytes(file);
-            unreadable = "";
+            contents = AccessFile.bytes(file);
+            lastReadError = "";
         } catch (IllegalArgumentException e) {
-            if (!unreadable.equals(e.getMessage())) {
-                unreadable = String.valueOf(e.getMessage());
-                LOG.warn("{}; the previous contents stay in force", unreadable);
+            if (!lastReadError.equals(e.getMessage())) {
+                lastReadError = String.valueOf(e.getMessage());
+                LOG.warn("{}; the previous contents stay in force", lastReadError);
             }
             return false;
         }
-        boolean still = Arrays.equals(now, seen);
-        if (!still || settled) {
-            seen = now;
-            settled = still;
+        boolean unchanged = Arrays.equals(contents, lastRead);
+        if (!unchanged || processed) {
+            lastRead = contents;
+            processed = unchanged;
             return false;
         }
-        settled = true;
-        if (new String(now, StandardCharsets.ISO_8859_1).isBlank() && list.size() > 0) {
+        processed = true;
+        if (new String(contents, StandardCharsets.ISO_8859_1).isBlank() && list.size() > 0) {
             LOG.warn(
                     "access file {} is empty, as after a failed copy or on a full disk: restore it; the "
                             + "previous contents stay in force. To lock all clients out, write a comment into it "
@@ -87,8 +87,8 @@ public final class CurrentAccess implements RefusedMembers {
             return false;
         }
         try {
-            list = AccessFile.parse(file, now);
-            warnIfNobody();
+            list = AccessFile.parse(file, contents);
+            warnIfNoClients();
             return true;
         } catch (IllegalArgumentException e) {
             LOG.warn("{}; the previous contents stay in force", e.getMessage());

@@ -27,7 +27,7 @@ public final class Token {
     }
 
     /** Redacts tokens, which users sometimes put into URLs and names. */
-    static String hidden(String text) {
+    static String redact(String text) {
         return IN_TEXT.matcher(text).replaceAll(PREFIX + "...");
     }
 

@@ -18,13 +18,13 @@ final class ClusterTime {
     private long anchorNanos;
 
     /** Records the term and time of the newest log entry, or of the snapshot that replaces it. */
-    void newest(long entryTerm, long time) {
+    void onNewestEntry(long entryTerm, long time) {
         last = entryTerm == term ? Math.max(last, time) : time;
         term = entryTerm;
     }
 
     /** Records the time received from a leader. */
-    void heard(long leaderTerm, long time) {
+    void onLeaderTime(long leaderTerm, long time) {
         if (leaderTerm == term) {
             last = Math.max(last, time);
         }

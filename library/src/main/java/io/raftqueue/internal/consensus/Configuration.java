@@ -37,15 +37,15 @@ public record Configuration(UUID clusterId, List<Member> members) {
 
     /** Returns the quorum size for elections and commits. */
     public int majority() {
-        return votes() / 2 + 1;
+        return voterCount() / 2 + 1;
     }
 
     /** Whether the cluster keeps a quorum if any one voter fails. */
-    public boolean sparesOne() {
-        return votes() > majority();
+    public boolean toleratesOneFailure() {
+        return voterCount() > majority();
     }
 
-    private int votes() {
+    private int voterCount() {
         int votes = 0;
         for (Member m : members) {
             votes += m.voter() ? 1 : 0;

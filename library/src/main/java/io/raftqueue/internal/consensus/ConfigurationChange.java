@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.ConfigurationRefusedException.Reason;
+import io.raftqueue.internal.consensus.ConfigurationRejectedException.Reason;
 import io.raftqueue.internal.consensus.FollowerStatus.State;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -24,14 +24,14 @@ final class ConfigurationChange {
         Leadership leadership = server.leadership;
         Configuration current = server.configurations.newest();
         if (leadership == null || current == null) {
-            throw new ConfigurationRefusedException(
+            throw new ConfigurationRejectedException(
                     Reason.NOT_LEADER, "not leader (leader: " + server.leader + "): ask the leader");
         }
         ConfigurationChange change = new ConfigurationChange(server, leadership, current, next);
-        change.checkShape();
+        change.checkValid();
         if (server.rules.changesAreSafe()) {
-            change.checkTurn();
-            change.checkStep();
+            change.checkLeaderReady();
+            change.checkSingleChange();
         }
         if (!force) {
             change.checkNewVoters();
@@ -39,25 +39,26 @@ final class ConfigurationChange {
         }
     }
 
-    private void checkTurn() {
+    private void checkLeaderReady() {
         if (!leadership.serving()) {
-            throw new ConfigurationRefusedException(
+            throw new ConfigurationRejectedException(
                     Reason.NOT_YET_SERVING,
                     "term " + leadership.term + " has committed nothing yet (commit index " + server.commitIndex
                             + "): try again soon");
         }
         long index = server.configurations.newestIndex();
         if (index > server.commitIndex) {
-            throw new ConfigurationRefusedException(
+            throw new ConfigurationRejectedException(
                     Reason.CHANGE_RUNNING,
                     "the change at index " + index + " is not committed yet (commit index " + server.commitIndex
                             + "): try again soon");
         }
     }
 
-    private void checkShape() {
-        if (!server.storage.roomFor(InternalEntryCodec.encode(next).length)) {
-            throw new ConfigurationRefusedException(Reason.NO_ROOM, "the leader's disk is full: free some space first");
+    private void checkValid() {
+        if (!server.storage.hasSpaceFor(InternalEntryCodec.encode(next).length)) {
+            throw new ConfigurationRejectedException(
+                    Reason.NO_ROOM, "the leader's disk is full: free some space first");
         }
         Set<UUID> incarnations = new LinkedHashSet<>();
         Set<String> votingIds = new LinkedHashSet<>();
@@ -77,11 +78,11 @@ final class ConfigurationChange {
         }
     }
 
-    private static ConfigurationRefusedException invalid(String why) {
-        return new ConfigurationRefusedException(Reason.INVALID, "invalid configuration: " + why);
+    private static ConfigurationRejectedException invalid(String reason) {
+        return new ConfigurationRejectedException(Reason.INVALID, "invalid configuration: " + reason);
     }
 
-    private void checkStep() {
+    private void checkSingleChange() {
         int changed = 0;
         for (Member m : next.members()) {
             changed += m.voter() && !current.isVoter(m.incarnation()) ? 1 : 0;
@@ -90,7 +91,7 @@ final class ConfigurationChange {
             changed += m.voter() && !next.isVoter(m.incarnation()) ? 1 : 0;
         }
         if (changed > 1) {
-            throw new ConfigurationRefusedException(
+            throw new ConfigurationRejectedException(
                     Reason.NOT_SINGLE_STEP,
                     changed + " voters would change at once, but only a single change keeps quorums overlapping: "
                             + "change one at a time");
@@ -102,12 +103,13 @@ final class ConfigurationChange {
             if (m.voter() && !current.isVoter(m.incarnation())) {
                 FollowerProgress f = leadership.follower(m.incarnation());
                 long lag = f == null ? server.storage.lastIndex() : server.storage.lastIndex() - f.match;
-                boolean silent = f == null || !f.heard || server.now - f.heardAt > patience();
-                boolean waits = f != null && f.state == State.SNAPSHOT;
-                if (silent || waits || lag > server.options.promotionLag()) {
-                    throw new ConfigurationRefusedException(
+                boolean unresponsive =
+                        f == null || !f.hasResponded || server.now - f.lastContactAt > livenessTimeoutNanos();
+                boolean needsSnapshot = f != null && f.state == State.SNAPSHOT;
+                if (unresponsive || needsSnapshot || lag > server.options.promotionLag()) {
+                    throw new ConfigurationRejectedException(
                             Reason.NOT_CAUGHT_UP,
-                            m.id() + " lacks " + lag + " entries" + (silent ? " and is not responding" : "")
+                            m.id() + " lacks " + lag + " entries" + (unresponsive ? " and is not responding" : "")
                                     + ": let it catch up as a learner first");
                 }
             }
@@ -115,16 +117,16 @@ final class ConfigurationChange {
     }
 
     private void checkMajority() {
-        int live = leadership.votersHeardWithin(patience(), next, true);
+        int live = leadership.activeVoters(livenessTimeoutNanos(), next, true);
         if (live < next.majority()) {
-            throw new ConfigurationRefusedException(
+            throw new ConfigurationRejectedException(
                     Reason.WOULD_LOSE_MAJORITY,
                     "of the " + next.voters().size() + " voters it would have, only " + live + " are up, and "
                             + next.majority() + " are needed: bring members back first");
         }
     }
 
-    private long patience() {
+    private long livenessTimeoutNanos() {
         return server.options.electionTimeoutMin().toNanos();
     }
 }

@@ -18,10 +18,10 @@ final class Configurations {
 
     void put(long index, Configuration configuration) {
         byIndex.put(index, configuration);
-        noteNewest();
+        updateNewest();
     }
 
-    private void noteNewest() {
+    private void updateNewest() {
         Map.Entry<Long, Configuration> last = byIndex.lastEntry();
         newest = last == null ? null : last.getValue();
         newestIndex = last == null ? 0 : last.getKey();
@@ -60,12 +60,12 @@ final class Configurations {
     boolean truncateFrom(long index) {
         boolean changed = newestIndex() >= index;
         byIndex.tailMap(index, true).clear();
-        noteNewest();
+        updateNewest();
         return changed;
     }
 
     /** Discards the configurations that are not needed for {@code index} or later. */
-    void forgetBefore(long index) {
+    void compactBefore(long index) {
         Long floor = byIndex.floorKey(index);
         if (floor != null) {
             byIndex.headMap(floor, false).clear();
@@ -74,6 +74,6 @@ final class Configurations {
 
     void clear() {
         byIndex.clear();
-        noteNewest();
+        updateNewest();
     }
 }

@@ -61,9 +61,9 @@ public final class Consensus {
      * Appends the initial configuration of a new cluster to the log of an old one, whose members are excluded. The
      * caller makes it durable before {@link #start}.
      */
-    public static void goOnAlone(RaftStorage storage, Configuration only, long time) {
+    public static void forceNewCluster(RaftStorage storage, Configuration initial, long time) {
         long next = storage.lastIndex() + 1;
-        storage.append(List.of(new Entry(next, storage.term(), true, time, InternalEntryCodec.encode(only))));
+        storage.append(List.of(new Entry(next, storage.term(), true, time, InternalEntryCodec.encode(initial))));
     }
 
     /**
@@ -77,13 +77,13 @@ public final class Consensus {
     }
 
     /** Records the cluster time that this server received from a leader before it restarted. */
-    public void timeHeard(long term, long time) {
-        server.time.heard(term, time);
+    public void restoreLeaderTime(long term, long time) {
+        server.time.onLeaderTime(term, time);
     }
 
     /** Restarts after {@link #bootstrap} has written to previously empty storage. Pending reads are dropped. */
     public void restart(long now) {
-        server = server.anew();
+        server = server.recreate();
         start(null, now);
     }
 
@@ -125,8 +125,8 @@ public final class Consensus {
     }
 
     /** Whether this server is the leader and an fsync of its log would commit more entries. */
-    public boolean awaitsOwnCopy() {
-        return server.leadership != null && server.leadership.awaitsOwnCopy();
+    public boolean commitAwaitsLocalSync() {
+        return server.leadership != null && server.leadership.commitAwaitsLocalSync();
     }
 
     /**
@@ -224,7 +224,7 @@ public final class Consensus {
         server.now = now;
         FollowerProgress follower = server.leadership == null ? null : server.leadership.follower(peer);
         if (follower != null) {
-            follower.lost(now);
+            follower.markDisconnected(now);
         } else if (server.role == RaftRole.FOLLOWER && peer.equals(server.leader)) {
             server.election.leaderUnreachable();
         }
@@ -338,8 +338,8 @@ public final class Consensus {
     /**
      * Whether this follower has no disk space for the leader's entries. Its log does not advance until space is freed.
      */
-    public boolean full() {
-        return server.leadership == null && server.followerLog.isFull();
+    public boolean isDiskFull() {
+        return server.leadership == null && server.followerLog.isDiskFull();
     }
 
     /**
@@ -353,11 +353,11 @@ public final class Consensus {
     /**
      * Returns the milliseconds since the last message from this term's leader; 0 on the leader, -1 without a leader.
      */
-    public long leaderSilentMillis(long now) {
+    public long millisSinceLeaderContact(long now) {
         if (server.leader == null) {
             return -1;
         }
-        return server.leadership != null ? 0 : Math.max(0, (now - server.leaderHeardAt) / 1_000_000);
+        return server.leadership != null ? 0 : Math.max(0, (now - server.lastLeaderContactAt) / 1_000_000);
     }
 
     /** Returns the status of each follower; empty unless this server is the leader. */

@@ -23,12 +23,12 @@ public interface ConsensusListener {
      *
      * @return the time in milliseconds; -1 if no majority has reported it, or if some member cannot read such an entry
      */
-    default long calendar(Configuration members) {
+    default long wallClock(Configuration members) {
         return -1;
     }
 
     /** Whether the new leader's first entry should record that the members were restored from backups. */
-    default boolean restored() {
+    default boolean wasRestoredFromBackup() {
         return false;
     }
 
@@ -48,5 +48,5 @@ public interface ConsensusListener {
      * Called, repeatedly, when a follower lacks entries that it acknowledged in this term, which means that its data
      * directory was replaced by an older copy.
      */
-    default void acknowledgedIsGone(Member follower, long acknowledged) {}
+    default void followerLostEntries(Member follower, long acknowledged) {}
 }

@@ -29,7 +29,7 @@ public record ConsensusOptions(
         int batchBytes,
         long promotionLag,
         long earliestTerm) {
-    private static final long LATEST_SECOND = (1L << 32) - (1L << 24);
+    private static final long MAX_EPOCH_SECOND = (1L << 32) - (1L << 24);
 
     public ConsensusOptions {
         if (electionTimeoutMin.compareTo(heartbeatInterval.multipliedBy(2)) < 0) {
@@ -53,7 +53,7 @@ public record ConsensusOptions(
      */
     public ConsensusOptions startedAt(Instant time) {
         // Even with a wrong clock, the term must stay within the range that other servers accept.
-        long second = Math.max(0, Math.min(time.getEpochSecond(), LATEST_SECOND));
+        long second = Math.max(0, Math.min(time.getEpochSecond(), MAX_EPOCH_SECOND));
         return new ConsensusOptions(
                 electionTimeoutMin,
                 electionTimeoutMax,

@@ -15,7 +15,7 @@ import java.util.UUID;
  * candidate's log may be newer (thesis 4.2.1).
  */
 final class Election {
-    private static final int MOST_DOUBLINGS = 3;
+    private static final int MAX_BACKOFF_DOUBLINGS = 3;
 
     private final Server server;
     private final Set<UUID> granted = new LinkedHashSet<>();
@@ -37,9 +37,9 @@ final class Election {
      */
     void start() {
         Configuration c = server.configuration();
-        long beat = server.options.heartbeatInterval().toNanos();
-        boolean alone = server.selfVotes() && c != null && c.voters().size() == 1;
-        deadline = alone ? server.now : server.randomDeadline(beat, 3 * beat);
+        long heartbeatNanos = server.options.heartbeatInterval().toNanos();
+        boolean soleVoter = server.isVoter() && c != null && c.voters().size() == 1;
+        deadline = soleVoter ? server.now : server.randomDeadline(heartbeatNanos, 3 * heartbeatNanos);
     }
 
     void restartTimer() {
@@ -48,7 +48,7 @@ final class Election {
                 server.options.electionTimeoutMax().toNanos());
     }
 
-    void leaderHeard() {
+    void onLeaderContact() {
         campaigns = 0;
         yielded = false;
         restartTimer();
@@ -72,23 +72,23 @@ final class Election {
 
     /** Without disk space for a no-op, a server could win the election but could not lead. */
     private boolean couldLead() {
-        return server.storage.roomFor(InternalEntryCodec.noOp().length);
+        return server.storage.hasSpaceFor(InternalEntryCodec.noOp().length);
     }
 
     private void preVote() {
         server.setLeader(null);
         server.become(RaftRole.PRE_CANDIDATE);
         yielded = false;
-        long beat = server.options.heartbeatInterval().toNanos();
-        deadline = server.randomDeadline(beat, 2 * beat);
+        long heartbeatNanos = server.options.heartbeatInterval().toNanos();
+        deadline = server.randomDeadline(heartbeatNanos, 2 * heartbeatNanos);
         granted.clear();
         granted.add(server.self);
-        if (won()) {
+        if (hasQuorum()) {
             campaign(false);
             return;
         }
         long last = server.storage.lastIndex();
-        ask(new PreVoteRequest(server.term() + 1, last, server.storage.termAt(last)));
+        broadcast(new PreVoteRequest(server.term() + 1, last, server.storage.termAt(last)));
     }
 
     private void campaign(boolean transfer) {
@@ -96,61 +96,61 @@ final class Election {
         server.become(RaftRole.CANDIDATE);
         // Retry soon after a split vote. The retry starts with a pre-vote, so the term does not grow needlessly. Each
         // attempt waits twice as long as the last, because slow disks may have delayed the votes.
-        long beat = server.options.heartbeatInterval().toNanos() << campaigns;
-        campaigns = Math.min(campaigns + 1, MOST_DOUBLINGS);
-        deadline = server.randomDeadline(beat, 3 * beat);
+        long heartbeatNanos = server.options.heartbeatInterval().toNanos() << campaigns;
+        campaigns = Math.min(campaigns + 1, MAX_BACKOFF_DOUBLINGS);
+        deadline = server.randomDeadline(heartbeatNanos, 3 * heartbeatNanos);
         granted.clear();
         granted.add(server.self);
-        if (won()) {
-            lead();
+        if (hasQuorum()) {
+            becomeLeader();
             return;
         }
         long last = server.storage.lastIndex();
-        ask(new VoteRequest(server.term(), last, server.storage.termAt(last), transfer));
+        broadcast(new VoteRequest(server.term(), last, server.storage.termAt(last), transfer));
     }
 
-    private void lead() {
+    private void becomeLeader() {
         campaigns = 0;
-        server.lead();
+        server.becomeLeader();
     }
 
-    private boolean won() {
+    private boolean hasQuorum() {
         int votes = 0;
         for (UUID voter : granted) {
-            votes += server.counts(voter) ? 1 : 0;
+            votes += server.countsTowardsQuorum(voter) ? 1 : 0;
         }
         return votes >= server.majority();
     }
 
-    private void ask(RaftMessage request) {
+    private void broadcast(RaftMessage request) {
         Configuration c = server.configuration();
         if (c == null) {
             return;
         }
         for (Member m : c.members()) {
-            if (!m.incarnation().equals(server.self) && server.counts(m.incarnation())) {
+            if (!m.incarnation().equals(server.self) && server.countsTowardsQuorum(m.incarnation())) {
                 server.send(m.incarnation(), request);
             }
         }
     }
 
     /** Whether the candidate's log is at least as up to date as this server's (paper, 5.4.1). */
-    private boolean upToDate(long lastIndex, long lastTerm) {
-        long ownIndex = server.storage.lastIndex();
-        long ownTerm = server.storage.termAt(ownIndex);
+    private boolean isUpToDate(long lastIndex, long lastTerm) {
+        long localIndex = server.storage.lastIndex();
+        long localTerm = server.storage.termAt(localIndex);
         return !server.rules.votersCompareLogs()
-                || lastTerm > ownTerm
-                || (lastTerm == ownTerm && lastIndex >= ownIndex);
+                || lastTerm > localTerm
+                || (lastTerm == localTerm && lastIndex >= localIndex);
     }
 
     void onPreVoteRequest(UUID from, PreVoteRequest r) {
-        boolean sticky = server.rules.sticksToLiveLeader() && server.hearsLeader();
-        boolean grant = r.term() > server.term() && !sticky && upToDate(r.lastIndex(), r.lastTerm());
+        boolean sticky = server.rules.sticksToLiveLeader() && server.hasLiveLeader();
+        boolean grant = r.term() > server.term() && !sticky && isUpToDate(r.lastIndex(), r.lastTerm());
         if (grant && server.role == RaftRole.FOLLOWER && !yielded) {
             // Yield to the other candidate, once: simultaneous elections would split the vote.
             yielded = true;
-            long beat = server.options.heartbeatInterval().toNanos();
-            long later = server.randomDeadline(beat, 2 * beat);
+            long heartbeatNanos = server.options.heartbeatInterval().toNanos();
+            long later = server.randomDeadline(heartbeatNanos, 2 * heartbeatNanos);
             deadline = later - deadline > 0 ? later : deadline;
         }
         server.send(from, new PreVoteResponse(server.term(), r.term(), grant));
@@ -161,23 +161,23 @@ final class Election {
             server.advanceTerm(r.term(), null);
         } else if (server.role == RaftRole.PRE_CANDIDATE && r.granted() && r.campaignTerm() == server.term() + 1) {
             granted.add(from);
-            if (won()) {
+            if (hasQuorum()) {
                 campaign(false);
             }
         }
     }
 
     void onVoteRequest(UUID from, VoteRequest r) {
-        boolean transfer = r.transfer() && server.knows(from);
-        if (r.term() > server.term() && !transfer && server.rules.sticksToLiveLeader() && server.hearsLeader()) {
+        boolean transfer = r.transfer() && server.isKnownMember(from);
+        if (r.term() > server.term() && !transfer && server.rules.sticksToLiveLeader() && server.hasLiveLeader()) {
             return; // a partitioned or removed server must not disrupt a live leader
         }
-        boolean free = r.term() > server.term()
+        boolean canVote = r.term() > server.term()
                 || (r.term() == server.term()
                         && (!server.rules.votesOnce()
                                 || server.storage.votedFor() == null
                                 || from.equals(server.storage.votedFor())));
-        boolean grant = free && upToDate(r.lastIndex(), r.lastTerm());
+        boolean grant = canVote && isUpToDate(r.lastIndex(), r.lastTerm());
         if (r.term() > server.term()) {
             server.advanceTerm(r.term(), grant ? from : null);
         } else if (grant && server.storage.votedFor() == null) {
@@ -196,8 +196,8 @@ final class Election {
                 && r.granted()
                 && (r.term() == server.term() || !server.rules.dropsVotesOfOtherTerms())) {
             granted.add(from);
-            if (won()) {
-                lead();
+            if (hasQuorum()) {
+                becomeLeader();
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.RaftMessage.AppendRefused;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
@@ -21,53 +21,53 @@ final class FollowerLog {
 
     private long ackedDurable;
     /** The bytes of the entries that do not fit on disk; 0 while there is space. */
-    private long bytesWithoutRoom;
+    private long blockedBytes;
 
-    private boolean answerDue;
-    private long roundToAnswer;
+    private boolean responseDue;
+    private long roundToAck;
 
     FollowerLog(Server server) {
         this.server = server;
     }
 
-    void termBegins() {
+    void resetForNewTerm() {
         verified = server.commitIndex;
         leaderCommit = server.commitIndex;
         ackedDurable = 0;
-        answerDue = false;
-        roundToAnswer = 0;
-        bytesWithoutRoom = 0; // the new leader may not have these entries
+        responseDue = false;
+        roundToAck = 0;
+        blockedBytes = 0; // the new leader may not have these entries
     }
 
     void onHeartbeat(Heartbeat h) {
-        server.time.heard(h.term(), h.time());
-        roundToAnswer = Math.max(roundToAnswer, h.round());
-        commitHeard(h.commitIndex());
+        server.time.onLeaderTime(h.term(), h.time());
+        roundToAck = Math.max(roundToAck, h.round());
+        onLeaderCommit(h.commitIndex());
     }
 
     void onAppend(UUID from, AppendRequest r) {
-        server.time.heard(r.term(), r.time());
-        if (lacksRoom(r)) {
+        server.time.onLeaderTime(r.term(), r.time());
+        if (lacksDiskSpace(r)) {
             return;
         }
         long prev = r.prevIndex();
         if (prev > server.commitIndex && server.storage.termAt(prev) != r.prevTerm()) {
-            refuse(from, r);
+            reject(from, r);
             return;
         }
-        compareCommitted(prev, r.prevTerm());
-        long matched = take(prev, r.entries());
-        server.time.heard(
+        checkAgainstCommitted(prev, r.prevTerm());
+        long matched = maybeAppend(prev, r.entries());
+        server.time.onLeaderTime(
                 r.term(), r.time()); // if these are this leader's first entries, its time is accepted only now
         if (matched < prev + r.entries().size()) {
-            bytesWithoutRoom = Math.max(1, bytesOf(r)); // the disk was full after all
+            blockedBytes = Math.max(1, bytesOf(r)); // the disk was full after all
             return;
         }
         verified = Math.max(verified, Math.max(matched, server.commitIndex));
         // Entries are acknowledged once they are durable. A probe, or entries that are already present, get an
         // immediate response.
-        answerDue |= r.entries().isEmpty() || ackable() >= verified || ackable() > ackedDurable;
-        commitHeard(r.commitIndex());
+        responseDue |= r.entries().isEmpty() || ackIndex() >= verified || ackIndex() > ackedDurable;
+        onLeaderCommit(r.commitIndex());
     }
 
     /**
@@ -75,15 +75,15 @@ final class FollowerLog {
      * 5.4.3), unless data directories were restored from older copies. If the local entry has been compacted, only an
      * impossible term reveals the conflict.
      */
-    private void compareCommitted(long index, long term) {
+    private void checkAgainstCommitted(long index, long term) {
         if (index == 0 || index > server.commitIndex) {
             return;
         }
-        long own = server.storage.termAt(index);
+        long localTerm = server.storage.termAt(index);
         long latest = server.storage.termAt(server.commitIndex);
-        if ((own != -1 && own != term) || term > latest) {
+        if ((localTerm != -1 && localTerm != term) || term > latest) {
             throw new IllegalStateException("the leader's entry " + index + " is of term " + term
-                    + ", but the one here is committed and of term " + (own == -1 ? latest : own)
+                    + ", but the one here is committed and of term " + (localTerm == -1 ? latest : localTerm)
                     + ": the other members were restored from older copies"
                     + " of their directories, which lack entries that this one has. Keep a copy of this directory, and"
                     + " start this server with an empty one so that it can rejoin");
@@ -95,11 +95,11 @@ final class FollowerLog {
      * probe, so the leader sends only an occasional small probe until space is freed. A response would make it resend
      * all entries.
      */
-    private boolean lacksRoom(AppendRequest r) {
-        bytesWithoutRoom = Math.max(bytesWithoutRoom, bytesOf(r));
-        boolean lacks = bytesWithoutRoom > 0 && !server.storage.roomFor(bytesWithoutRoom);
+    private boolean lacksDiskSpace(AppendRequest r) {
+        blockedBytes = Math.max(blockedBytes, bytesOf(r));
+        boolean lacks = blockedBytes > 0 && !server.storage.hasSpaceFor(blockedBytes);
         if (!lacks) {
-            bytesWithoutRoom = 0;
+            blockedBytes = 0;
         }
         return lacks;
     }
@@ -116,41 +116,41 @@ final class FollowerLog {
         return leaderCommit;
     }
 
-    boolean isFull() {
-        return bytesWithoutRoom > 0;
+    boolean isDiskFull() {
+        return blockedBytes > 0;
     }
 
     /**
      * Skips entries that are already present, truncates the log at the first conflict, and appends the rest if there is
      * space. Returns the last index at which the logs match.
      */
-    private long take(long prev, List<Entry> entries) {
+    private long maybeAppend(long prev, List<Entry> entries) {
         RaftStorage storage = server.storage;
         long last = storage.lastIndex();
-        int known = 0;
-        while (known < entries.size()) {
-            Entry e = entries.get(known);
-            compareCommitted(e.index(), e.term());
+        int existing = 0;
+        while (existing < entries.size()) {
+            Entry e = entries.get(existing);
+            checkAgainstCommitted(e.index(), e.term());
             boolean same = e.index() <= server.commitIndex
                     || (e.index() <= last && storage.termAt(e.index()) == e.term())
-                    || (e.index() <= last && known > 0 && !server.rules.comparesEveryTerm());
+                    || (e.index() <= last && existing > 0 && !server.rules.comparesEveryTerm());
             if (!same) {
                 break;
             }
-            known++;
+            existing++;
         }
-        if (known == entries.size()) {
-            return prev + known;
+        if (existing == entries.size()) {
+            return prev + existing;
         }
-        List<Entry> fresh = entries.subList(known, entries.size());
-        long from = fresh.get(0).index();
+        List<Entry> newEntries = entries.subList(existing, entries.size());
+        long from = newEntries.get(0).index();
         if (from <= last) {
             truncate(from);
         }
-        if (!storage.tryAppend(fresh)) {
+        if (!storage.tryAppend(newEntries)) {
             return from - 1;
         }
-        server.appended(fresh);
+        server.appended(newEntries);
         return prev + entries.size();
     }
 
@@ -160,7 +160,7 @@ final class FollowerLog {
                     + ", which is committed here (up to " + server.commitIndex
                     + "). Stop this server and compare the members' logs.");
         }
-        server.cutFrom(from);
+        server.truncateFrom(from);
         ackedDurable = Math.min(ackedDurable, from - 1);
     }
 
@@ -168,18 +168,18 @@ final class FollowerLog {
      * Rejects an append that failed the consistency check. The hint skips terms that the leader cannot have, so that it
      * needs few probes (paper, end of 5.3).
      */
-    private void refuse(UUID from, AppendRequest r) {
+    private void reject(UUID from, AppendRequest r) {
         long hint = TermSearch.lastAtMost(
                 server.storage,
                 Math.min(r.prevIndex() - 1, server.storage.lastIndex()),
                 r.prevTerm(),
                 server.commitIndex);
         server.send(
-                from, new AppendRefused(server.term(), r.prevIndex(), hint, Math.max(0, server.storage.termAt(hint))));
-        commitHeard(r.commitIndex());
+                from, new AppendRejected(server.term(), r.prevIndex(), hint, Math.max(0, server.storage.termAt(hint))));
+        onLeaderCommit(r.commitIndex());
     }
 
-    private void commitHeard(long index) {
+    private void onLeaderCommit(long index) {
         leaderCommit = Math.max(leaderCommit, index);
         commit();
     }
@@ -189,20 +189,20 @@ final class FollowerLog {
         server.commitTo(Math.min(leaderCommit, trusted));
     }
 
-    private long ackable() {
+    private long ackIndex() {
         long trusted = server.rules.trustsOnlyVerified() ? verified : server.storage.lastIndex();
         return server.rules.followersAckOnlyDurable() ? Math.min(trusted, server.storage.durableIndex()) : trusted;
     }
 
     void durableAdvanced() {
-        answerDue |= ackable() > ackedDurable;
+        responseDue |= ackIndex() > ackedDurable;
     }
 
     /** Called when a snapshot has replaced the log up to {@code index}. */
     void snapshotInstalled(long index) {
         verified = Math.max(verified, index);
-        bytesWithoutRoom = 0; // the snapshot may cover these entries
-        answerDue = true;
+        blockedBytes = 0; // the snapshot may cover these entries
+        responseDue = true;
         commit();
     }
 
@@ -211,15 +211,15 @@ final class FollowerLog {
         if (leader == null || server.role == RaftRole.LEADER) {
             return;
         }
-        if (roundToAnswer > 0) {
-            ackedDurable = ackable();
-            server.send(leader, new HeartbeatResponse(server.term(), roundToAnswer, verified, ackedDurable));
+        if (roundToAck > 0) {
+            ackedDurable = ackIndex();
+            server.send(leader, new HeartbeatResponse(server.term(), roundToAck, verified, ackedDurable));
         }
-        if (answerDue) { // sent even after a heartbeat response, which does not show that this server accepts entries
-            ackedDurable = ackable();
+        if (responseDue) { // sent even after a heartbeat response, which does not show that this server accepts entries
+            ackedDurable = ackIndex();
             server.send(leader, new AppendResponse(server.term(), verified, ackedDurable));
         }
-        roundToAnswer = 0;
-        answerDue = false;
+        roundToAck = 0;
+        responseDue = false;
     }
 }

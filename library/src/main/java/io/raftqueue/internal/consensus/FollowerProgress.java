@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 
 /** The leader's view of one follower's replication progress, including the entries in flight to it. */
 final class FollowerProgress {
-    private record Sent(long lastIndex, int entries, long bytes) {}
+    private record InFlightBatch(long lastIndex, int entries, long bytes) {}
 
-    private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
+    private final ArrayDeque<InFlightBatch> inFlight = new ArrayDeque<>();
     private int inFlightEntries;
     private long inFlightBytes;
 
@@ -19,7 +19,7 @@ final class FollowerProgress {
      */
     long match;
     /** The number of consecutive rejections of entries that the follower had already acknowledged. */
-    int refusals;
+    int rejections;
     /** The index of the next entry to send. */
     long next;
     /** Whether a probe is in flight, sent at {@link #lastProgressAt}. */
@@ -28,19 +28,19 @@ final class FollowerProgress {
      * Whether the follower has received entries since the last probe, so that all rejections of earlier requests have
      * arrived.
      */
-    boolean receives;
+    boolean receivedSinceProbe;
     /** When entries were last sent or acknowledged. The resend timeout is measured from here. */
-    long movedAt;
+    long lastProgressAt;
 
-    boolean heard;
+    boolean hasResponded;
     /** When the follower's last message arrived; initially the start of the term. */
-    long heardAt;
+    long lastContactAt;
     /** Whether the connection was lost, at {@link #disconnectedAt}, with no message since. */
-    private boolean lost;
+    private boolean disconnected;
 
-    private long lostAt;
+    private long disconnectedAt;
     /** The latest heartbeat round that the follower acknowledged. */
-    long roundAnswered;
+    long ackedRound;
     /** The commit index last sent to the follower. */
     long commitSent;
     /**
@@ -52,33 +52,33 @@ final class FollowerProgress {
     FollowerProgress(Member member, long next, long now) {
         this.member = member;
         this.next = next;
-        this.heardAt = now;
-        this.movedAt = now;
+        this.lastContactAt = now;
+        this.lastProgressAt = now;
     }
 
-    void heard(long now) {
-        heard = true;
-        heardAt = now;
-        lost = false;
+    void recordContact(long now) {
+        hasResponded = true;
+        lastContactAt = now;
+        disconnected = false;
     }
 
-    void lost(long now) {
-        if (!lost) {
-            lost = true;
-            lostAt = now;
+    void markDisconnected(long now) {
+        if (!disconnected) {
+            disconnected = true;
+            disconnectedAt = now;
         }
     }
 
     /** Whether the connection has been down for this long, in which case the follower is presumed dead. */
-    boolean gone(long now, long nanos) {
-        return lost && now - lostAt >= nanos;
+    boolean isDisconnectedFor(long now, long nanos) {
+        return disconnected && now - disconnectedAt >= nanos;
     }
 
-    void sent(long lastIndex, int entries, long bytes, long now) {
+    void recordSent(long lastIndex, int entries, long bytes, long now) {
         if (inFlight.isEmpty()) {
-            movedAt = now;
+            lastProgressAt = now;
         }
-        inFlight.add(new Sent(lastIndex, entries, bytes));
+        inFlight.add(new InFlightBatch(lastIndex, entries, bytes));
         inFlightEntries += entries;
         inFlightBytes += bytes;
         next = lastIndex + 1;
@@ -106,43 +106,43 @@ final class FollowerProgress {
      * @param isAppendResponse whether this responds to an AppendRequest; a follower with a full disk responds only to
      *     heartbeats
      */
-    void answered(long verified, long durable, boolean toAppend, long now) {
+    void recordAck(long verified, long durable, boolean isAppendResponse, long now) {
         match = Math.max(match, durable);
-        refusals = toAppend ? 0 : refusals;
+        rejections = isAppendResponse ? 0 : rejections;
         while (!inFlight.isEmpty() && inFlight.getFirst().lastIndex() <= verified) {
-            Sent done = inFlight.removeFirst();
+            InFlightBatch done = inFlight.removeFirst();
             inFlightEntries -= done.entries();
             inFlightBytes -= done.bytes();
-            receives = true;
-            movedAt = now;
+            receivedSinceProbe = true;
+            lastProgressAt = now;
         }
-        if (state == State.PROBE && toAppend && verified >= next - 1) {
+        if (state == State.PROBE && isAppendResponse && verified >= next - 1) {
             state = State.REPLICATE;
             probing = false;
-            movedAt = now;
+            lastProgressAt = now;
         }
         if (state == State.REPLICATE) {
             if (verified >= next) {
                 next = verified + 1;
             } else if (inFlight.isEmpty() && verified < next - 1) {
-                probe(Math.max(match, verified) + 1); // the follower restarted and must verify its log again
+                becomeProbe(Math.max(match, verified) + 1); // the follower restarted and must verify its log again
             }
         }
     }
 
     /** Returns to the probe state, to find the last matching index below {@code from}. */
-    void probe(long from) {
+    void becomeProbe(long from) {
         state = State.PROBE;
         probing = false;
-        receives = false;
+        receivedSinceProbe = false;
         next = from;
         inFlight.clear();
         inFlightEntries = 0;
         inFlightBytes = 0;
     }
 
-    void awaitSnapshot() {
-        probe(next);
+    void becomeSnapshot() {
+        becomeProbe(next);
         state = State.SNAPSHOT;
     }
 }

@@ -8,7 +8,8 @@ package io.raftqueue.internal.consensus;
  * @param millisSinceContact the time since its last response; -1 if it has not responded in this term
  * @param inFlightBytes the payload bytes in flight
  */
-public record FollowerStatus(Member member, State state, long match, long lag, long silentMillis, long inFlightBytes) {
+public record FollowerStatus(
+        Member member, State state, long match, long lag, long millisSinceContact, long inFlightBytes) {
     /** How the leader replicates to the follower. */
     public enum State {
         /** The leader searches for the last matching index, one small probe at a time. */

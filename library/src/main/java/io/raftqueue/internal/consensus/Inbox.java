@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.RaftMessage.AppendRefused;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
@@ -27,7 +27,7 @@ final class Inbox {
     void receive(Envelope e) {
         RaftMessage m = e.message();
         UUID from = e.from();
-        if (!admitted(e) || !bounds.allow(m) || !accepts(from, m)) {
+        if (!isCorrectlyAddressed(e) || !bounds.allow(m) || !accepts(from, m)) {
             return;
         }
         // A vote request must not raise the term while there is a live leader, so Election handles the terms of these
@@ -41,7 +41,7 @@ final class Inbox {
         } else if (m instanceof VoteResponse r) {
             server.election.onVoteResponse(from, r);
         } else if (m instanceof AppendRequest || m instanceof Heartbeat) {
-            fromLeader(from, m);
+            stepFollower(from, m);
         } else if (m instanceof TimeoutNow) {
             if (m.term() == server.term()) {
                 server.election.onTimeoutNow(from);
@@ -49,34 +49,34 @@ final class Inbox {
         } else if (m instanceof ReadResponse r) {
             server.reads.onResponse(r);
         } else {
-            toLeader(from, m);
+            stepLeader(from, m);
         }
     }
 
     /** Whether the message is for this incarnation and from this cluster. */
-    private boolean admitted(Envelope e) {
+    private boolean isCorrectlyAddressed(Envelope e) {
         if (server.rules.checksIncarnation() && !e.to().equals(server.self)) {
             return false;
         }
         if (e.from().equals(server.self) || !server.rules.checksCluster()) {
             return !e.from().equals(server.self);
         }
-        UUID mine = server.clusterId();
-        UUID theirs = e.clusterId();
-        if (theirs == null) {
-            return mine == null || answer(e.message());
+        UUID localCluster = server.clusterId();
+        UUID senderCluster = e.clusterId();
+        if (senderCluster == null) {
+            return localCluster == null || isAllowedWithoutCluster(e.message());
         }
-        return mine == null || mine.equals(theirs);
+        return localCluster == null || localCluster.equals(senderCluster);
     }
 
     /** Whether a server that has no cluster yet may send this message to one that has. */
-    private static boolean answer(RaftMessage m) {
-        return answersQuestion(m) || m instanceof ReadRequest;
+    private static boolean isAllowedWithoutCluster(RaftMessage m) {
+        return isResponse(m) || m instanceof ReadRequest;
     }
 
-    private static boolean answersQuestion(RaftMessage m) {
+    private static boolean isResponse(RaftMessage m) {
         return m instanceof AppendResponse
-                || m instanceof AppendRefused
+                || m instanceof AppendRejected
                 || m instanceof HeartbeatResponse
                 || m instanceof VoteResponse
                 || m instanceof PreVoteResponse;
@@ -88,24 +88,24 @@ final class Inbox {
      * while there is a live one.
      */
     private boolean accepts(UUID from, RaftMessage m) {
-        if (server.knows(from) || from.equals(server.leader)) {
+        if (server.isKnownMember(from) || from.equals(server.leader)) {
             return true;
         }
         if (m instanceof AppendRequest || m instanceof Heartbeat || m instanceof TimeoutNow) {
             return mayLead(m.term());
         }
-        boolean asksRead = m instanceof ReadRequest && m.term() <= server.term();
-        return asksRead || m instanceof PreVoteRequest || m instanceof VoteRequest;
+        boolean isReadRequest = m instanceof ReadRequest && m.term() <= server.term();
+        return isReadRequest || m instanceof PreVoteRequest || m instanceof VoteRequest;
     }
 
     /** Whether an unknown server may be the leader of this term. */
     private boolean mayLead(long term) {
-        return term > server.term() ? !server.hearsLeader() : term < server.term() || server.leader == null;
+        return term > server.term() ? !server.hasLiveLeader() : term < server.term() || server.leader == null;
     }
 
-    private void fromLeader(UUID from, RaftMessage m) {
+    private void stepFollower(UUID from, RaftMessage m) {
         if (m.term() < server.term()) {
-            if (server.rules.answersStaleTerms()) {
+            if (server.rules.respondsToStaleTerms()) {
                 // Makes a stale leader step down by sending it the newer term.
                 server.send(from, new AppendResponse(server.term(), 0, 0));
             }
@@ -122,7 +122,7 @@ final class Inbox {
         }
     }
 
-    private void toLeader(UUID from, RaftMessage m) {
+    private void stepLeader(UUID from, RaftMessage m) {
         if (m.term() > server.term()) {
             server.advanceTerm(m.term(), null);
             return;
@@ -132,18 +132,18 @@ final class Inbox {
             return;
         }
         if (m instanceof AppendResponse r) {
-            leadership.onAnswer(from, r);
-        } else if (m instanceof AppendRefused r) {
-            leadership.onRefused(from, r);
+            leadership.onAppendResponse(from, r);
+        } else if (m instanceof AppendRejected r) {
+            leadership.onAppendRejected(from, r);
         } else if (m instanceof HeartbeatResponse r) {
-            leadership.onHeartbeatAnswer(from, r);
+            leadership.onHeartbeatResponse(from, r);
         } else if (m instanceof ReadRequest r) {
             leadership.reads.add(from, r.readId());
         }
     }
 
     boolean snapshotOffered(UUID leader, long term, long index) {
-        boolean accepted = server.knows(leader) || leader.equals(server.leader) || mayLead(term);
+        boolean accepted = server.isKnownMember(leader) || leader.equals(server.leader) || mayLead(term);
         if (term < server.term() || !bounds.allowsTerm(term) || !accepted) {
             return false;
         }

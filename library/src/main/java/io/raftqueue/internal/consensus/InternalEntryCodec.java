@@ -22,10 +22,10 @@ public final class InternalEntryCodec {
     private static final byte VERSION = 1;
     private static final byte NO_OP = 0;
     private static final byte CONFIGURATION = 1;
-    private static final byte CALENDAR = 2;
+    private static final byte WALL_CLOCK = 2;
     private static final byte RESTORED = 3;
-    private static final int CALENDAR_BYTES = 10;
-    private static final int CLUSTER_AT = 2;
+    private static final int WALL_CLOCK_BYTES = 10;
+    private static final int CLUSTER_ID_OFFSET = 2;
 
     private InternalEntryCodec() {}
 
@@ -41,23 +41,24 @@ public final class InternalEntryCodec {
      * @param offsetMillis non-negative
      * @param restored whether the members were restored from backups
      */
-    public static byte[] calendar(long aheadMillis, boolean restored) {
-        WireWriter out = new WireWriter(CALENDAR_BYTES);
+    public static byte[] wallClockNoOp(long offsetMillis, boolean restored) {
+        WireWriter out = new WireWriter(WALL_CLOCK_BYTES);
         return out.putByte(VERSION)
-                .putByte(restored ? RESTORED : CALENDAR)
-                .putLong(aheadMillis)
+                .putByte(restored ? RESTORED : WALL_CLOCK)
+                .putLong(offsetMillis)
                 .toByteArray();
     }
 
     /** Whether the payload is a {@link #wallClockNoOp} that marks a restore from backups. */
-    public static boolean restored(byte[] payload) {
-        return payload.length == CALENDAR_BYTES && payload[1] == RESTORED;
+    public static boolean marksRestore(byte[] payload) {
+        return payload.length == WALL_CLOCK_BYTES && payload[1] == RESTORED;
     }
 
     /** Returns the offset in a {@link #wallClockNoOp} payload, or -1 for any other payload. */
-    public static long calendarAhead(byte[] payload) {
-        boolean calendar = restored(payload) || (payload.length == CALENDAR_BYTES && payload[1] == CALENDAR);
-        return calendar ? new WireReader("internal entry", payload, 2, CALENDAR_BYTES).getLong() : -1;
+    public static long wallClockOffset(byte[] payload) {
+        boolean hasWallClock =
+                marksRestore(payload) || (payload.length == WALL_CLOCK_BYTES && payload[1] == WALL_CLOCK);
+        return hasWallClock ? new WireReader("internal entry", payload, 2, WALL_CLOCK_BYTES).getLong() : -1;
     }
 
     /** Returns the payload of a configuration entry. */
@@ -81,19 +82,19 @@ public final class InternalEntryCodec {
      * Returns the payload with its cluster id replaced by the given one. Payloads other than configurations are
      * returned unchanged.
      */
-    public static byte[] inCluster(UUID cluster, byte[] payload) {
-        if (payload.length < CLUSTER_AT + 2 * Long.BYTES || payload[1] != CONFIGURATION) {
+    public static byte[] withClusterId(UUID cluster, byte[] payload) {
+        if (payload.length < CLUSTER_ID_OFFSET + 2 * Long.BYTES || payload[1] != CONFIGURATION) {
             return payload;
         }
         ByteBuffer found = ByteBuffer.wrap(payload);
-        long most = cluster.getMostSignificantBits();
-        long least = cluster.getLeastSignificantBits();
-        if (found.getLong(CLUSTER_AT) == most && found.getLong(CLUSTER_AT + Long.BYTES) == least) {
+        long high = cluster.getMostSignificantBits();
+        long low = cluster.getLeastSignificantBits();
+        if (found.getLong(CLUSTER_ID_OFFSET) == high && found.getLong(CLUSTER_ID_OFFSET + Long.BYTES) == low) {
             return payload;
         }
         return ByteBuffer.wrap(payload.clone())
-                .putLong(CLUSTER_AT, most)
-                .putLong(CLUSTER_AT + Long.BYTES, least)
+                .putLong(CLUSTER_ID_OFFSET, high)
+                .putLong(CLUSTER_ID_OFFSET + Long.BYTES, low)
                 .array();
     }
 
@@ -112,7 +113,7 @@ public final class InternalEntryCodec {
         int kind = in.getByte();
         Configuration result = switch (kind) {
             case NO_OP -> null;
-            case CALENDAR, RESTORED -> {
+            case WALL_CLOCK, RESTORED -> {
                 if (in.getLong() < 0) {
                     throw in.malformed("a negative wall clock offset");
                 }

@@ -16,12 +16,12 @@ final class LeaderReads {
     /**
      * @param origin the requesting server; null for this one
      */
-    private record Reader(@Nullable UUID origin, long id) {}
+    private record PendingRead(@Nullable UUID origin, long id) {}
 
     private final Server server;
     private final Leadership leadership;
-    private List<Reader> waiting = new ArrayList<>();
-    private List<Reader> inRound = new ArrayList<>();
+    private List<PendingRead> waiting = new ArrayList<>();
+    private List<PendingRead> inRound = new ArrayList<>();
     private long round;
     private long index;
 
@@ -31,10 +31,10 @@ final class LeaderReads {
     }
 
     void add(@Nullable UUID origin, long id) {
-        waiting.add(new Reader(origin, id));
+        waiting.add(new PendingRead(origin, id));
     }
 
-    void cancelOwn(long id) {
+    void cancelLocal(long id) {
         waiting.removeIf(r -> r.origin() == null && r.id() == id);
         inRound.removeIf(r -> r.origin() == null && r.id() == id);
     }
@@ -51,18 +51,18 @@ final class LeaderReads {
         waiting = new ArrayList<>();
         index = server.commitIndex;
         if (server.rules.readsNeedRound()) {
-            round = leadership.heartbeat();
+            round = leadership.broadcastHeartbeat();
         }
         confirm();
     }
 
     private void confirm() {
-        if (inRound.isEmpty() || (server.rules.readsNeedRound() && !leadership.majorityAnswered(round))) {
+        if (inRound.isEmpty() || (server.rules.readsNeedRound() && !leadership.quorumAcked(round))) {
             return;
         }
-        List<Reader> ready = inRound;
+        List<PendingRead> ready = inRound;
         inRound = new ArrayList<>();
-        for (Reader r : ready) {
+        for (PendingRead r : ready) {
             if (r.origin() == null) {
                 server.listener.readReady(r.id(), index);
             } else {
@@ -72,16 +72,16 @@ final class LeaderReads {
     }
 
     /** Returns this server's pending reads, to be retried with the next leader. Other servers retry their own. */
-    List<Long> end() {
-        List<Long> own = new ArrayList<>();
-        for (List<Reader> readers : List.of(inRound, waiting)) {
-            for (Iterator<Reader> i = readers.iterator(); i.hasNext(); ) {
-                Reader r = i.next();
+    List<Long> drainLocal() {
+        List<Long> localReads = new ArrayList<>();
+        for (List<PendingRead> readers : List.of(inRound, waiting)) {
+            for (Iterator<PendingRead> i = readers.iterator(); i.hasNext(); ) {
+                PendingRead r = i.next();
                 if (r.origin() == null) {
-                    own.add(r.id());
+                    localReads.add(r.id());
                 }
             }
         }
-        return own;
+        return localReads;
     }
 }

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.ConfigurationRefusedException.Reason;
+import io.raftqueue.internal.consensus.ConfigurationRejectedException.Reason;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.consensus.RaftMessage.HeartbeatResponse;
 import io.raftqueue.internal.consensus.RaftMessage.TimeoutNow;
@@ -25,10 +25,10 @@ final class Leadership {
     private boolean noOpDue;
     private boolean servingReported;
     private long round;
-    private long beatAt;
-    private @Nullable UUID transferTo;
-    private long transferUntil;
-    private long transferAskedAt;
+    private long nextHeartbeatAt;
+    private @Nullable UUID transferee;
+    private long transferDeadline;
+    private long timeoutNowSentAt;
 
     Leadership(Server server) {
         this.server = server;
@@ -42,9 +42,9 @@ final class Leadership {
      * Starts by appending a no-op, because a leader can commit entries of earlier terms only together with one of its
      * own term (paper, section 8).
      */
-    void begin() {
+    void start() {
         server.time.anchor(server.now);
-        beatAt = server.now;
+        nextHeartbeatAt = server.now;
         servingReported = false;
         membersChanged();
         noOpIndex = proposals.add(true, noOp());
@@ -53,18 +53,18 @@ final class Leadership {
 
     private byte[] noOp() {
         Configuration members = server.configuration();
-        long calendar = members == null ? -1 : server.listener.calendar(members);
-        boolean restored = members != null && server.listener.restored();
-        return calendar < 0 && !restored
+        long wallClock = members == null ? -1 : server.listener.wallClock(members);
+        boolean restored = members != null && server.listener.wasRestoredFromBackup();
+        return wallClock < 0 && !restored
                 ? InternalEntryCodec.noOp()
-                : InternalEntryCodec.calendar(Math.max(0, calendar - server.time.last()), restored);
+                : InternalEntryCodec.wallClockNoOp(Math.max(0, wallClock - server.time.last()), restored);
     }
 
     /**
      * Called when this server steps down. Unappended proposals are dropped, and pending reads go to the next leader.
      */
-    void end() {
-        server.reads.returned(reads.end());
+    void stop() {
+        server.reads.requeue(reads.drainLocal());
     }
 
     boolean serving() {
@@ -72,11 +72,11 @@ final class Leadership {
     }
 
     boolean acceptsProposals() {
-        return !handsOver() && !noOpDue;
+        return !isTransferring() && !noOpDue;
     }
 
-    private boolean handsOver() {
-        return transferTo != null;
+    private boolean isTransferring() {
+        return transferee != null;
     }
 
     /**
@@ -86,8 +86,8 @@ final class Leadership {
     long appendConfiguration(Configuration next) {
         long index = proposals.add(true, InternalEntryCodec.encode(next));
         if (!proposals.flush()) {
-            retire();
-            throw new ConfigurationRefusedException(
+            stepDownAndHandOver();
+            throw new ConfigurationRejectedException(
                     Reason.NO_ROOM, "the leader's disk is too full for earlier proposals");
         }
         return index;
@@ -96,35 +96,35 @@ final class Leadership {
     /** @param awaited see {@link Consensus#flush(long, long)} */
     void flush(long awaited) {
         if (!proposals.flush()) {
-            retire(); // a server with a full disk cannot lead
+            stepDownAndHandOver(); // a server with a full disk cannot lead
             return;
         }
         commit();
-        if (server.now - beatAt >= 0) {
-            heartbeat();
+        if (server.now - nextHeartbeatAt >= 0) {
+            broadcastHeartbeat();
         }
         server.reads.handToLeadership(reads);
         reads.flush();
         // During a transfer the leader appends no further entry, and may be gone before its successor has a quorum.
-        long urgent = handsOver()
+        long urgent = isTransferring()
                 ? Long.MAX_VALUE
                 : Math.max(awaited, Math.max(noOpIndex, server.configurations.newestIndex()));
         for (Iterator<FollowerProgress> i = followers.values().iterator(); i.hasNext(); ) {
             FollowerProgress f = i.next();
             replication.send(f);
             sendCommit(f, urgent);
-            if (f.removedBy > 0 && dismissed(f)) {
+            if (f.removedBy > 0 && canForget(f)) {
                 i.remove();
             }
         }
         transfer();
-        if (!server.selfVotes() && server.commitIndex >= server.configurations.newestIndex()) {
-            retire(); // a removed leader continues until its removal is committed (thesis 4.2.2)
+        if (!server.isVoter() && server.commitIndex >= server.configurations.newestIndex()) {
+            stepDownAndHandOver(); // a removed leader continues until its removal is committed (thesis 4.2.2)
         }
     }
 
     /** Steps down. If another voter is fully caught up, tells it to campaign immediately. */
-    private void retire() {
+    private void stepDownAndHandOver() {
         FollowerProgress successor = mostAdvanced();
         if (successor != null && successor.match == server.storage.lastIndex()) {
             server.send(successor.member.incarnation(), new TimeoutNow(term));
@@ -135,7 +135,7 @@ final class Leadership {
     void advanceClock() {
         server.time.advance(server.now);
         if (noOpDue) {
-            beginAgain();
+            restartOrStepDown();
         }
     }
 
@@ -145,34 +145,34 @@ final class Leadership {
      */
     void resumeAfterStall() {
         server.time.anchor(server.now);
-        beginAgain();
+        restartOrStepDown();
     }
 
     /**
      * Steps down, unless this is the sole voter, which needs only disk space for a new no-op, not an election. It keeps
      * serving reads while it waits for space.
      */
-    private void beginAgain() {
-        if (!server.selfVotes() || server.majority() > 1) {
+    private void restartOrStepDown() {
+        if (!server.isVoter() || server.majority() > 1) {
             server.stepDown();
             return;
         }
-        noOpDue = !server.storage.roomFor(InternalEntryCodec.noOp().length);
+        noOpDue = !server.storage.hasSpaceFor(InternalEntryCodec.noOp().length);
         if (!noOpDue) {
-            begin();
+            start();
         }
     }
 
     void tick() {
-        if (misses()) {
+        if (hasLostQuorum()) {
             server.stepDown();
         }
     }
 
     /** Whether too few voters have responded recently (CheckQuorum). */
-    private boolean misses() {
-        return server.rules.stepsDownWhenAlone()
-                && votersHeardWithin(server.options.quorumTimeout().toNanos(), server.configuration(), false)
+    private boolean hasLostQuorum() {
+        return server.rules.checksQuorum()
+                && activeVoters(server.options.quorumTimeout().toNanos(), server.configuration(), false)
                         < server.majority();
     }
 
@@ -182,34 +182,34 @@ final class Leadership {
      *
      * @param inThisTerm false to count the start of the term as contact with every voter
      */
-    int votersHeardWithin(long nanos, @Nullable Configuration configuration, boolean inThisTerm) {
-        int heard = 0;
-        long comingBack = 2 * server.options.heartbeatInterval().toNanos();
+    int activeVoters(long nanos, @Nullable Configuration configuration, boolean inThisTerm) {
+        int active = 0;
+        long reconnectGrace = 2 * server.options.heartbeatInterval().toNanos();
         if (configuration != null) {
             for (Member m : configuration.members()) {
                 FollowerProgress f = followers.get(m.incarnation());
                 boolean live = m.incarnation().equals(server.self)
                         || (f != null
-                                && (f.heard || !inThisTerm)
-                                && server.now - f.heardAt <= nanos
-                                && !f.gone(server.now, comingBack));
-                heard += m.voter() && live ? 1 : 0;
+                                && (f.hasResponded || !inThisTerm)
+                                && server.now - f.lastContactAt <= nanos
+                                && !f.isDisconnectedFor(server.now, reconnectGrace));
+                active += m.voter() && live ? 1 : 0;
             }
         }
-        return heard;
+        return active;
     }
 
     /** Broadcasts a heartbeat and returns its round number. */
-    long heartbeat() {
+    long broadcastHeartbeat() {
         round++;
-        beatAt = server.now + server.options.heartbeatInterval().toNanos();
+        nextHeartbeatAt = server.now + server.options.heartbeatInterval().toNanos();
         for (FollowerProgress f : followers.values()) {
-            beat(f, round);
+            sendHeartbeat(f, round);
         }
         return round;
     }
 
-    private void beat(FollowerProgress f, long number) {
+    private void sendHeartbeat(FollowerProgress f, long number) {
         long time = server.time.last();
         server.send(f.member.incarnation(), new Heartbeat(term, number, server.commitIndex, time));
         f.commitSent = server.commitIndex;
@@ -228,23 +228,23 @@ final class Leadership {
      */
     private void sendCommit(FollowerProgress f, long awaited) {
         if (f.commitSent < Math.min(server.commitIndex, awaited)) {
-            beat(f, 0);
+            sendHeartbeat(f, 0);
         }
     }
 
-    boolean majorityAnswered(long number) {
-        int answered = server.selfVotes() ? 1 : 0;
+    boolean quorumAcked(long number) {
+        int acks = server.isVoter() ? 1 : 0;
         for (FollowerProgress f : followers.values()) {
-            answered += f.roundAnswered >= number && server.counts(f.member.incarnation()) ? 1 : 0;
+            acks += f.ackedRound >= number && server.countsTowardsQuorum(f.member.incarnation()) ? 1 : 0;
         }
-        return answered >= server.majority();
+        return acks >= server.majority();
     }
 
     /**
      * Commits the entries that are durable on a quorum, if the last of them is from this term (paper, 5.3 and 5.4.2).
      */
     private void commit() {
-        long index = majorityHas(
+        long index = quorumIndex(
                 server.rules.selfCountsOnlyWhenDurable() ? server.storage.durableIndex() : server.storage.lastIndex());
         if (index > server.commitIndex
                 && (server.storage.termAt(index) == term || !server.rules.commitsOnlyCurrentTerm())) {
@@ -261,53 +261,53 @@ final class Leadership {
      * Returns the highest index replicated on a quorum, given that this server has the log up to {@code localIndex}; 0
      * if too few voters are known.
      */
-    private long majorityHas(long own) {
+    private long quorumIndex(long localIndex) {
         int majority = server.majority();
-        long[] copies = new long[followers.size() + 1];
+        long[] matchIndexes = new long[followers.size() + 1];
         int voters = 0;
-        if (server.selfVotes()) {
-            copies[voters++] = own;
+        if (server.isVoter()) {
+            matchIndexes[voters++] = localIndex;
         }
         for (FollowerProgress f : followers.values()) {
-            if (server.counts(f.member.incarnation())) {
-                copies[voters++] = f.match;
+            if (server.countsTowardsQuorum(f.member.incarnation())) {
+                matchIndexes[voters++] = f.match;
             }
         }
         if (voters < majority) {
             return 0;
         }
-        Arrays.sort(copies, 0, voters);
-        return copies[voters - majority];
+        Arrays.sort(matchIndexes, 0, voters);
+        return matchIndexes[voters - majority];
     }
 
     /** Whether an fsync of this server's log would commit more entries. */
-    boolean awaitsOwnCopy() {
+    boolean commitAwaitsLocalSync() {
         return server.storage.durableIndex() < server.storage.lastIndex()
-                && majorityHas(server.storage.lastIndex()) > server.commitIndex;
+                && quorumIndex(server.storage.lastIndex()) > server.commitIndex;
     }
 
-    void onAnswer(UUID from, RaftMessage.AppendResponse r) {
+    void onAppendResponse(UUID from, RaftMessage.AppendResponse r) {
         FollowerProgress f = followers.get(from);
         if (f != null) {
-            f.heard(server.now);
-            replication.onAnswer(f, r.verified(), r.durable(), true);
+            f.recordContact(server.now);
+            replication.onAck(f, r.verified(), r.durable(), true);
         }
     }
 
-    void onHeartbeatAnswer(UUID from, HeartbeatResponse r) {
+    void onHeartbeatResponse(UUID from, HeartbeatResponse r) {
         FollowerProgress f = followers.get(from);
         if (f != null) {
-            f.roundAnswered = Math.max(f.roundAnswered, r.round());
-            f.heard(server.now);
-            replication.onAnswer(f, r.verified(), r.durable(), false);
+            f.ackedRound = Math.max(f.ackedRound, r.round());
+            f.recordContact(server.now);
+            replication.onAck(f, r.verified(), r.durable(), false);
         }
     }
 
-    void onRefused(UUID from, RaftMessage.AppendRefused r) {
+    void onAppendRejected(UUID from, RaftMessage.AppendRejected r) {
         FollowerProgress f = followers.get(from);
         if (f != null) {
-            f.heard(server.now);
-            replication.onRefused(f, r);
+            f.recordContact(server.now);
+            replication.onRejected(f, r);
         }
     }
 
@@ -333,9 +333,10 @@ final class Leadership {
     }
 
     /** Whether a removed server has learned of its removal or has been unresponsive for too long. */
-    private boolean dismissed(FollowerProgress f) {
-        boolean told = f.match >= f.removedBy && f.commitSent >= f.removedBy;
-        return told || server.now - f.heardAt > server.options.quorumTimeout().toNanos();
+    private boolean canForget(FollowerProgress f) {
+        boolean notified = f.match >= f.removedBy && f.commitSent >= f.removedBy;
+        return notified
+                || server.now - f.lastContactAt > server.options.quorumTimeout().toNanos();
     }
 
     @Nullable
@@ -345,17 +346,17 @@ final class Leadership {
 
     void transferTo(@Nullable UUID to) {
         FollowerProgress target = to == null ? mostAdvanced() : followers.get(to);
-        if (transferTo == null && target != null && server.counts(target.member.incarnation())) {
-            transferTo = target.member.incarnation();
-            transferUntil = server.now + server.options.electionTimeoutMin().toNanos();
-            transferAskedAt = server.now - server.options.heartbeatInterval().toNanos();
+        if (transferee == null && target != null && server.countsTowardsQuorum(target.member.incarnation())) {
+            transferee = target.member.incarnation();
+            transferDeadline = server.now + server.options.electionTimeoutMin().toNanos();
+            timeoutNowSentAt = server.now - server.options.heartbeatInterval().toNanos();
         }
     }
 
     private @Nullable FollowerProgress mostAdvanced() {
         FollowerProgress best = null;
         for (FollowerProgress f : followers.values()) {
-            if (server.counts(f.member.incarnation()) && (best == null || f.match > best.match)) {
+            if (server.countsTowardsQuorum(f.member.incarnation()) && (best == null || f.match > best.match)) {
                 best = f;
             }
         }
@@ -364,27 +365,28 @@ final class Leadership {
 
     /** Transfers leadership as soon as the target has the whole log (thesis 3.10). */
     private void transfer() {
-        UUID successor = transferTo;
+        UUID successor = transferee;
         FollowerProgress target = successor == null ? null : followers.get(successor);
-        if (successor == null || target == null || server.now - transferUntil >= 0) {
-            transferTo = null;
+        if (successor == null || target == null || server.now - transferDeadline >= 0) {
+            transferee = null;
         } else if (target.match == server.storage.lastIndex()
-                && server.now - transferAskedAt
+                && server.now - timeoutNowSentAt
                         >= server.options.heartbeatInterval().toNanos()) {
-            transferAskedAt = server.now;
+            timeoutNowSentAt = server.now;
             server.send(successor, new TimeoutNow(term));
         }
     }
 
     List<FollowerStatus> status(long now) {
-        List<FollowerStatus> all = new ArrayList<>();
+        List<FollowerStatus> statuses = new ArrayList<>();
         for (FollowerProgress f : followers.values()) {
             if (f.removedBy == 0) {
-                long silent = f.heard ? (now - f.heardAt) / 1_000_000 : -1;
+                long millisSinceContact = f.hasResponded ? (now - f.lastContactAt) / 1_000_000 : -1;
                 long lag = server.storage.lastIndex() - f.match;
-                all.add(new FollowerStatus(f.member, f.state, f.match, lag, silent, f.inFlightBytes()));
+                statuses.add(
+                        new FollowerStatus(f.member, f.state, f.match, lag, millisSinceContact, f.inFlightBytes()));
             }
         }
-        return all;
+        return statuses;
     }
 }

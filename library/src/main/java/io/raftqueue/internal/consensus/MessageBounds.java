@@ -16,7 +16,7 @@ final class MessageBounds {
     static final long MAX_TIME_AHEAD = 1L << 42;
 
     /** The upper bound for indexes, and for the first term of an empty server, which has no term to compare with. */
-    private static final long HIGHEST = 1L << 62;
+    private static final long MAX_INDEX_OR_TERM = 1L << 62;
 
     private final Server server;
 
@@ -41,13 +41,14 @@ final class MessageBounds {
 
     boolean allowsTerm(long term) {
         return server.storage.lastIndex() == 0
-                ? term >= 0 && term < HIGHEST
+                ? term >= 0 && term < MAX_INDEX_OR_TERM
                 : term >= 0 && term - server.term() <= MAX_TERMS_AHEAD;
     }
 
     /** Whether the entries' terms never decrease and none exceeds the leader's. */
     private boolean allowsEntries(AppendRequest r) {
-        boolean allowed = r.prevIndex() >= 0 && r.prevIndex() < HIGHEST && r.prevTerm() >= 0 && allowsTime(r.time());
+        boolean allowed =
+                r.prevIndex() >= 0 && r.prevIndex() < MAX_INDEX_OR_TERM && r.prevTerm() >= 0 && allowsTime(r.time());
         long term = r.prevTerm();
         for (Entry e : r.entries()) {
             allowed &= e.term() >= term && allowsTime(e.time());

@@ -39,7 +39,7 @@ final class Proposals {
             return true;
         }
         List<Entry> entries = buffer;
-        if (!server.storage.roomFor(bufferBytes) || !server.storage.tryAppend(entries)) {
+        if (!server.storage.hasSpaceFor(bufferBytes) || !server.storage.tryAppend(entries)) {
             return false;
         }
         buffer = new ArrayList<>();

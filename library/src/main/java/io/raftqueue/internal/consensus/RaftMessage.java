@@ -52,7 +52,7 @@ public sealed interface RaftMessage {
      * @param hintIndex the highest index at which they may match, judging by terms (paper, end of 5.3)
      * @param hintTerm the follower's term at {@code hintIndex}
      */
-    record AppendRefused(long term, long prevIndex, long hintIndex, long hintTerm) implements RaftMessage {}
+    record AppendRejected(long term, long prevIndex, long hintIndex, long hintTerm) implements RaftMessage {}
 
     /**
      * Asserts leadership and carries the commit index.

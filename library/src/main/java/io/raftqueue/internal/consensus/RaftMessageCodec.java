@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import io.raftqueue.internal.consensus.RaftMessage.AppendRefused;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
 import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
@@ -56,10 +56,10 @@ public final class RaftMessageCodec {
                     (m, out) -> out.putLong(m.verified()).putLong(m.durable()),
                     in -> new AppendResponse(in.getLong(), in.getLong(), in.getLong()))
             .add(
-                    AppendRefused.class,
+                    AppendRejected.class,
                     (m, out) ->
                             out.putLong(m.prevIndex()).putLong(m.hintIndex()).putLong(m.hintTerm()),
-                    in -> new AppendRefused(in.getLong(), in.getLong(), in.getLong(), in.getLong()))
+                    in -> new AppendRejected(in.getLong(), in.getLong(), in.getLong(), in.getLong()))
             .add(
                     Heartbeat.class,
                     (m, out) -> out.putLong(m.round()).putLong(m.commitIndex()).putLong(m.time()),

@@ -96,12 +96,12 @@ class RaftRules {
     }
 
     /** A stale leader is sent the newer term, so that it steps down (paper, 5.1). */
-    boolean answersStaleTerms() {
+    boolean respondsToStaleTerms() {
         return true;
     }
 
     /** CheckQuorum: a leader without contact with a quorum steps down (thesis 6.2). */
-    boolean stepsDownWhenAlone() {
+    boolean checksQuorum() {
         return true;
     }
 

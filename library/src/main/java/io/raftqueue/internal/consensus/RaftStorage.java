@@ -64,7 +64,7 @@ public interface RaftStorage {
      * Whether {@code bytes} more payload can be appended. A full disk is not a failure: until space is freed, a leader
      * rejects proposals and a follower does not respond to appends.
      */
-    default boolean roomFor(long bytes) {
+    default boolean hasSpaceFor(long bytes) {
         return true;
     }
 

@@ -12,11 +12,11 @@ import java.util.Map;
  * request for all reads in a batch of inputs, and retries until a leader responds.
  */
 final class Reads {
-    private record Asked(List<Long> ids, long at) {}
+    private record ReadBatch(List<Long> ids, long sentAt) {}
 
     private final Server server;
     private List<Long> unsent = new ArrayList<>();
-    private final Map<Long, Asked> asked = new LinkedHashMap<>();
+    private final Map<Long, ReadBatch> inFlight = new LinkedHashMap<>();
     /** Starts at a random value, so that responses to requests from before a restart do not match. */
     private long nextRequest;
 
@@ -31,19 +31,19 @@ final class Reads {
 
     void cancel(long id) {
         unsent.remove(Long.valueOf(id));
-        asked.values().forEach(a -> a.ids().remove(Long.valueOf(id)));
-        asked.values().removeIf(a -> a.ids().isEmpty());
+        inFlight.values().forEach(a -> a.ids().remove(Long.valueOf(id)));
+        inFlight.values().removeIf(a -> a.ids().isEmpty());
         if (server.leadership != null) {
-            server.leadership.reads.cancelOwn(id);
+            server.leadership.reads.cancelLocal(id);
         }
     }
 
     void leaderChanged() {
-        asked.values().forEach(a -> unsent.addAll(a.ids()));
-        asked.clear();
+        inFlight.values().forEach(a -> unsent.addAll(a.ids()));
+        inFlight.clear();
     }
 
-    void returned(List<Long> ids) {
+    void requeue(List<Long> ids) {
         unsent.addAll(ids);
     }
 
@@ -60,23 +60,23 @@ final class Reads {
             return;
         }
         long resendAfter = 2 * server.options.heartbeatInterval().toNanos();
-        asked.values().removeIf(a -> {
-            boolean late = server.now - a.at() >= resendAfter;
-            if (late) {
+        inFlight.values().removeIf(a -> {
+            boolean timedOut = server.now - a.sentAt() >= resendAfter;
+            if (timedOut) {
                 unsent.addAll(a.ids());
             }
-            return late;
+            return timedOut;
         });
         if (!unsent.isEmpty()) {
             long request = nextRequest++;
-            asked.put(request, new Asked(unsent, server.now));
+            inFlight.put(request, new ReadBatch(unsent, server.now));
             unsent = new ArrayList<>();
             server.send(server.leader, new ReadRequest(server.term(), request));
         }
     }
 
     void onResponse(ReadResponse r) {
-        Asked a = asked.remove(r.readId());
+        ReadBatch a = inFlight.remove(r.readId());
         if (a != null) {
             for (long id : a.ids()) {
                 server.listener.readReady(id, r.index());

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.consensus;
 
 import io.raftqueue.internal.consensus.FollowerStatus.State;
-import io.raftqueue.internal.consensus.RaftMessage.AppendRefused;
+import io.raftqueue.internal.consensus.RaftMessage.AppendRejected;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import java.util.List;
 
@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class Replication {
     /** The rejections needed to conclude that a follower lost entries: a single one may be a delayed old message. */
-    private static final int REFUSALS = 3;
+    private static final int REJECTION_THRESHOLD = 3;
 
     private final Server server;
     private final Leadership leadership;
@@ -37,11 +37,11 @@ final class Replication {
             return;
         }
         long interval = server.options.heartbeatInterval().toNanos();
-        if (f.state == State.PROBE && f.probing && server.now - f.movedAt >= interval) {
+        if (f.state == State.PROBE && f.probing && server.now - f.lastProgressAt >= interval) {
             f.probing = false;
-        } else if (f.state == State.REPLICATE && !f.idle() && server.now - f.movedAt >= 2 * interval) {
+        } else if (f.state == State.REPLICATE && !f.idle() && server.now - f.lastProgressAt >= 2 * interval) {
             // Probe for the last entry sent: a slow follower will have it, and only one that lost it rejects the probe.
-            f.probe(f.next);
+            f.becomeProbe(f.next);
         }
     }
 
@@ -50,10 +50,11 @@ final class Replication {
         while (f.state == State.REPLICATE
                 && f.next <= last
                 && (f.windowOpen(server.options) || !server.rules.boundsWindow())) {
-            long room = Math.max(1, server.options.windowEntries() - f.inFlightEntries());
+            long freeWindow = Math.max(1, server.options.windowEntries() - f.inFlightEntries());
             List<Entry> entries = f.next < server.storage.firstIndex()
                     ? List.of()
-                    : server.storage.entries(f.next, Math.min(last, f.next + room - 1), server.options.batchBytes());
+                    : server.storage.entries(
+                            f.next, Math.min(last, f.next + freeWindow - 1), server.options.batchBytes());
             append(f, entries);
         }
     }
@@ -62,7 +63,7 @@ final class Replication {
         long prev = f.next - 1;
         long prevTerm = server.storage.termAt(prev);
         if (prevTerm == -1 || (entries.isEmpty() && f.state == State.REPLICATE)) {
-            f.awaitSnapshot();
+            f.becomeSnapshot();
             server.listener.snapshotNeeded(f.member, leadership.term);
             return;
         }
@@ -72,58 +73,58 @@ final class Replication {
         f.commitSent = server.commitIndex;
         if (entries.isEmpty()) {
             f.probing = true;
-            f.movedAt = server.now;
+            f.lastProgressAt = server.now;
             return;
         }
         long bytes = 0;
         for (Entry e : entries) {
             bytes += e.payload().length;
         }
-        f.sent(prev + entries.size(), entries.size(), bytes, server.now);
+        f.recordSent(prev + entries.size(), entries.size(), bytes, server.now);
     }
 
-    void onAnswer(FollowerProgress f, long verified, long durable, boolean toAppend) {
+    void onAck(FollowerProgress f, long verified, long durable, boolean isAppendResponse) {
         long last = server.storage.lastIndex();
         if (verified > last && !f.probing) {
             // A follower cannot have verified more than its leader has, unless a data directory was restored from an
             // older copy. Make it verify the newest entry.
-            f.probe(last + 1);
+            f.becomeProbe(last + 1);
             return;
         }
         long upTo = Math.min(verified, last);
-        f.answered(upTo, Math.min(durable, last), toAppend, server.now);
+        f.recordAck(upTo, Math.min(durable, last), isAppendResponse, server.now);
         if (f.state == State.SNAPSHOT && server.storage.termAt(upTo) != -1 && upTo + 1 >= server.storage.firstIndex()) {
-            f.probe(upTo + 1);
+            f.becomeProbe(upTo + 1);
         }
     }
 
-    void onRefused(FollowerProgress f, AppendRefused r) {
+    void onRejected(FollowerProgress f, AppendRejected r) {
         boolean current = f.state == State.PROBE ? r.prevIndex() == f.next - 1 : f.state == State.REPLICATE;
-        if (current && r.prevIndex() <= f.match && ++f.refusals >= REFUSALS) {
-            server.listener.acknowledgedIsGone(f.member, f.match);
+        if (current && r.prevIndex() <= f.match && ++f.rejections >= REJECTION_THRESHOLD) {
+            server.listener.followerLostEntries(f.member, f.match);
         }
         // A follower rejects everything after a gap. If the retransmission is lost too, resendIfLost detects that.
-        boolean late = f.state == State.REPLICATE && !f.receives;
-        if (!current || late || r.prevIndex() <= f.match) {
+        boolean stale = f.state == State.REPLICATE && !f.receivedSinceProbe;
+        if (!current || stale || r.prevIndex() <= f.match) {
             return;
         }
         long hint = TermSearch.lastAtMost(
                 server.storage, Math.min(r.hintIndex(), r.prevIndex() - 1), r.hintTerm(), f.match);
-        f.probe(Math.max(hint, f.match) + 1);
+        f.becomeProbe(Math.max(hint, f.match) + 1);
     }
 
     void snapshotSent(FollowerProgress f, long index) {
         if (f.state == State.SNAPSHOT) {
-            f.probe(Math.max(index, f.match) + 1);
+            f.becomeProbe(Math.max(index, f.match) + 1);
         }
     }
 
     /** Backs off for a heartbeat interval, so that a failing transfer is not retried immediately. */
     void snapshotFailed(FollowerProgress f) {
         if (f.state == State.SNAPSHOT) {
-            f.probe(f.next);
+            f.becomeProbe(f.next);
             f.probing = true;
-            f.movedAt = server.now;
+            f.lastProgressAt = server.now;
         }
     }
 }

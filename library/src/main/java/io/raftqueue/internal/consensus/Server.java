@@ -28,7 +28,7 @@ final class Server {
     @Nullable
     UUID leader;
     /** When the leader's last message arrived, if there is a leader. */
-    long leaderHeardAt;
+    long lastLeaderContactAt;
     /** Non-null if and only if this server is the leader. */
     @Nullable
     Leadership leadership;
@@ -55,7 +55,7 @@ final class Server {
     }
 
     /** Returns a new, unstarted server with the same dependencies. */
-    Server anew() {
+    Server recreate() {
         return new Server(options, self, storage, outbox, listener, random, rules);
     }
 
@@ -77,7 +77,7 @@ final class Server {
         return c == null ? null : c.clusterId();
     }
 
-    boolean counts(UUID incarnation) {
+    boolean countsTowardsQuorum(UUID incarnation) {
         Configuration c = configuration();
         return c != null && (rules.countsOnlyVoters() ? c.isVoter(incarnation) : c.member(incarnation) != null);
     }
@@ -87,7 +87,7 @@ final class Server {
         return c == null ? Integer.MAX_VALUE : c.majority();
     }
 
-    boolean selfVotes() {
+    boolean isVoter() {
         Configuration c = configuration();
         return c != null && c.isVoter(self);
     }
@@ -96,8 +96,8 @@ final class Server {
      * Whether this server may campaign. Voters may, and so may removed voters until they know that their removal is
      * committed: until then this may be the only server with that entry, so no other could be elected (thesis 4.2.2).
      */
-    private boolean campaigns() {
-        if (selfVotes()) {
+    private boolean isPromotable() {
+        if (isVoter()) {
             return true;
         }
         Configuration before = configurations.beforeNewest();
@@ -113,7 +113,7 @@ final class Server {
     }
 
     /** Whether the server is a member of the newest configuration or the previous one. */
-    boolean knows(UUID server) {
+    boolean isKnownMember(UUID server) {
         Configuration now = configurations.newest();
         Configuration before = configurations.beforeNewest();
         return now == null || now.member(server) != null || (before != null && before.member(server) != null);
@@ -130,36 +130,40 @@ final class Server {
      */
     void advanceTerm(long term, @Nullable UUID vote) {
         storage.saveTermAndVote(term, vote);
-        followerLog.termBegins();
+        followerLog.resetForNewTerm();
         become(passiveRole());
         setLeader(null);
     }
 
     /** Handles contact from this term's leader (paper, 5.2): abandons any campaign and resets the election timer. */
     void follow(UUID from) {
-        if (leader != null && !leader.equals(from) && !knows(leader) && storage.termAt(storage.lastIndex()) < term()) {
+        if (leader != null
+                && !leader.equals(from)
+                && !isKnownMember(leader)
+                && storage.termAt(storage.lastIndex()) < term()) {
             // The earlier sender was not a member and none of its entries are in this log, so it was not the real
             // leader.
-            followerLog.termBegins();
+            followerLog.resetForNewTerm();
             setLeader(null);
         }
         if (role == RaftRole.LEADER || (leader != null && !leader.equals(from))) {
             throw new IllegalStateException("two leaders in term " + term() + ": " + from + " and "
                     + (leader == null ? self : leader) + ". Stop this server and compare the members' logs.");
         }
-        leaderHeardAt = now;
+        lastLeaderContactAt = now;
         if (role == RaftRole.CANDIDATE || role == RaftRole.PRE_CANDIDATE) {
             become(passiveRole());
         }
-        election.leaderHeard();
+        election.onLeaderContact();
         setLeader(from);
     }
 
     /** Whether this server has a live leader or is the leader. If so, it grants no votes (thesis 4.2.3, 6.2). */
-    boolean hearsLeader() {
+    boolean hasLiveLeader() {
         return role == RaftRole.LEADER
                 || (leader != null
-                        && now - leaderHeardAt < options.electionTimeoutMin().toNanos());
+                        && now - lastLeaderContactAt
+                                < options.electionTimeoutMin().toNanos());
     }
 
     void setLeader(@Nullable UUID next) {
@@ -171,7 +175,7 @@ final class Server {
     }
 
     RaftRole passiveRole() {
-        return campaigns() ? RaftRole.FOLLOWER : RaftRole.LEARNER;
+        return isPromotable() ? RaftRole.FOLLOWER : RaftRole.LEARNER;
     }
 
     void become(RaftRole next) {
@@ -183,7 +187,7 @@ final class Server {
         Leadership ended = leadership;
         leadership = null;
         if (ended != null) {
-            ended.end();
+            ended.stop();
         }
         if (next == RaftRole.FOLLOWER) {
             election.restartTimer();
@@ -191,11 +195,11 @@ final class Server {
         listener.roleChanged(from, next, term());
     }
 
-    void lead() {
+    void becomeLeader() {
         become(RaftRole.LEADER);
         setLeader(self);
         leadership = new Leadership(this);
-        leadership.begin();
+        leadership.start();
     }
 
     /** Gives up leadership, but stays in the term. */
@@ -207,7 +211,7 @@ final class Server {
     /** Must be called after every append, in any role, because a new configuration takes effect immediately. */
     void appended(Iterable<Entry> entries) {
         for (Entry e : entries) {
-            time.newest(e.term(), e.time());
+            time.onNewestEntry(e.term(), e.time());
             if (e.internal()) {
                 Configuration c = InternalEntryCodec.decode(e.payload());
                 if (c != null) {
@@ -218,7 +222,7 @@ final class Server {
         }
     }
 
-    void cutFrom(long index) {
+    void truncateFrom(long index) {
         storage.truncateFrom(index);
         readTime();
         if (configurations.truncateFrom(index)) {
@@ -231,7 +235,7 @@ final class Server {
             if (leadership != null) {
                 leadership.membersChanged();
             }
-        } else if ((role == RaftRole.LEARNER) == campaigns()) {
+        } else if ((role == RaftRole.LEARNER) == isPromotable()) {
             become(passiveRole());
         }
         Configuration newest = configurations.newest();
@@ -261,7 +265,7 @@ final class Server {
         }
         readTime();
         readConfigurations(Math.max(storage.firstIndex(), commitIndex + 1), storage.lastIndex());
-        followerLog.termBegins();
+        followerLog.resetForNewTerm();
         configurationChanged();
         election.start();
     }
@@ -269,9 +273,9 @@ final class Server {
     private void readTime() {
         long last = storage.lastIndex();
         if (last >= storage.firstIndex()) {
-            storage.entries(last, last, 1).forEach(e -> time.newest(e.term(), e.time()));
+            storage.entries(last, last, 1).forEach(e -> time.onNewestEntry(e.term(), e.time()));
         } else if (snapshot != null) {
-            time.newest(snapshot.term(), snapshot.time());
+            time.onNewestEntry(snapshot.term(), snapshot.time());
         }
     }
 
@@ -296,16 +300,16 @@ final class Server {
      * configuration; a local one only compacts the log.
      */
     void snapshotInstalled(SnapshotPoint s) {
-        boolean own = s.index() <= commitIndex;
-        if (!own && role == RaftRole.LEADER) {
+        boolean isLocal = s.index() <= commitIndex;
+        if (!isLocal && role == RaftRole.LEADER) {
             throw new IllegalStateException(
                     "a leader was given a snapshot up to " + s.index() + ", beyond its commit index " + commitIndex);
         }
         if (snapshot == null || s.index() >= snapshot.index()) {
             snapshot = s;
         }
-        if (own) {
-            configurations.forgetBefore(s.index());
+        if (isLocal) {
+            configurations.compactBefore(s.index());
             return;
         }
         readTime();

@@ -12,10 +12,10 @@ final class TermSearch {
         long high = Math.max(floor, from);
         while (low < high) {
             long middle = low + (high - low + 1) / 2;
-            long there = storage.termAt(middle);
-            if (there != -1 && there <= term) {
+            long middleTerm = storage.termAt(middle);
+            if (middleTerm != -1 && middleTerm <= term) {
                 low = middle;
-            } else if (there == -1) {
+            } else if (middleTerm == -1) {
                 low = middle; // compacted, so older than all entries
             } else {
                 high = middle - 1;

@@ -4,7 +4,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** One component's usage of a {@link HeapBudget}. Thread-safe. */
 public final class HeapShare implements AutoCloseable {
-    private static final int LITTLE = 64;
+    private static final int NEARLY_IDLE_DIVISOR = 64;
 
     private final HeapBudget budget;
     private final AtomicLong used = new AtomicLong();
@@ -28,12 +28,12 @@ public final class HeapShare implements AutoCloseable {
      *
      * @return false if nothing was reserved
      */
-    public boolean take(long bytes) {
+    public boolean tryReserve(long bytes) {
         add(bytes);
         long free = budget.free();
         // A single request may exceed the remaining budget if little else is in flight.
-        boolean alone = used.get() - bytes <= budget.heap() / LITTLE;
-        if (free >= 0 || (alone && free + bytes >= 0)) {
+        boolean nearlyIdle = used.get() - bytes <= budget.heap() / NEARLY_IDLE_DIVISOR;
+        if (free >= 0 || (nearlyIdle && free + bytes >= 0)) {
             return true;
         }
         add(-bytes);
@@ -46,12 +46,12 @@ public final class HeapShare implements AutoCloseable {
             used.addAndGet(bytes);
             budget.add(bytes);
             if (closed) { // closed concurrently, so nothing else would release these
-                giveBack();
+                releaseAll();
             }
         }
     }
 
-    private void giveBack() {
+    private void releaseAll() {
         budget.add(-used.getAndSet(0));
     }
 
@@ -59,6 +59,6 @@ public final class HeapShare implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        giveBack();
+        releaseAll();
     }
 }

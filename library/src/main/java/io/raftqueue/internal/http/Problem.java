@@ -30,11 +30,11 @@ public enum Problem {
     USE_HTTPS(400, "use-https", "This port speaks HTTPS"),
     NO_TOKEN(401, "no-token", "A token is needed"),
     NOT_ALLOWED(403, "not-allowed", "The client may not do this", NotAllowedException.class),
-    FOREIGN_PAGE(403, "foreign-page", "A page of another site may not use this server"),
+    CROSS_SITE_REQUEST(403, "foreign-page", "A page of another site may not use this server"),
     NOT_FOUND(404, "not-found", "Not found"),
     METHOD(405, "method", "The method is not allowed here"),
     TOO_SLOW(408, "too-slow", "The body did not arrive in time"),
-    HUNG_UP(408, "hung-up", "The client closed its side of the connection"),
+    CLIENT_DISCONNECTED(408, "hung-up", "The client closed its side of the connection"),
     CONFLICT(409, "conflict", "The membership does not allow this"),
     STALE(409, "stale-delivery", "The delivery is stale", StaleDeliveryException.class),
     LEASED(409, "leased", "The message is leased"),
@@ -44,7 +44,7 @@ public enum Problem {
     CONDITION(412, "condition", "The condition cannot be checked"),
     ENCODED(415, "encoded", "The body is compressed or encoded"),
     QUEUE_FULL(429, "queue-full", "The queue is full", QueueFullException.class),
-    TOO_OFTEN(429, "too-often", "The client exceeded its rate limit"),
+    RATE_LIMITED(429, "too-often", "The client exceeded its rate limit"),
     OVERLOADED(429, "overloaded", "This node is overloaded", OverloadedException.class),
     UNREACHABLE(502, "unreachable", "That address is unreachable"),
     NO_LEADER(503, "no-leader", "There is no leader", NoLeaderException.class),
@@ -58,7 +58,7 @@ public enum Problem {
     private static final String MAY_HAVE_BEEN_APPLIED = "urn:raftqueue:may-have-been-applied:";
     private static final int TOO_MANY_REQUESTS = 429;
     private static final int UNAVAILABLE = 503;
-    private static final int LONGEST_DETAIL = 4_000;
+    private static final int MAX_DETAIL_LENGTH = 4_000;
 
     private final int status;
     private final String type;
@@ -76,7 +76,7 @@ public enum Problem {
         this.exception = exception;
         this.status = status;
         this.title = title;
-        this.type = (leavesOpen(status) ? MAY_HAVE_BEEN_APPLIED : NOT_APPLIED) + name;
+        this.type = (isOutcomeUnknown(status) ? MAY_HAVE_BEEN_APPLIED : NOT_APPLIED) + name;
     }
 
     /** One occurrence of a problem. */
@@ -90,20 +90,20 @@ public enum Problem {
         return title;
     }
 
-    public Response answer(String text) {
+    public Response response(String text) {
         // The text may quote long client input.
-        String detail = text.length() > LONGEST_DETAIL ? text.substring(0, LONGEST_DETAIL) + "…" : text;
-        Response answer = Response.error(status, new Details(this, detail)).with("Cache-Control", "no-store");
-        return status == UNAVAILABLE || status == TOO_MANY_REQUESTS ? answer.with("Retry-After", "1") : answer;
+        String detail = text.length() > MAX_DETAIL_LENGTH ? text.substring(0, MAX_DETAIL_LENGTH) + "…" : text;
+        Response response = Response.error(status, new Details(this, detail)).with("Cache-Control", "no-store");
+        return status == UNAVAILABLE || status == TOO_MANY_REQUESTS ? response.with("Retry-After", "1") : response;
     }
 
     /** Returns an exception for a handler to throw to reject the request. */
-    public Refusal refuse(String detail) {
-        return new Refusal(answer(detail));
+    public Rejection reject(String detail) {
+        return new Rejection(response(detail));
     }
 
-    public Refusal refuse(String detail, String header, String value) {
-        return new Refusal(answer(detail).with(header, value));
+    public Rejection reject(String detail, String header, String value) {
+        return new Rejection(response(detail).with(header, value));
     }
 
     public static Response of(Throwable failure) {
@@ -112,40 +112,40 @@ public enum Problem {
                 && cause.getCause() != null) {
             cause = cause.getCause();
         }
-        if (cause instanceof Refusal refusal) {
-            return refusal.answer();
+        if (cause instanceof Rejection rejection) {
+            return rejection.response();
         }
         String detail = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
-        if (cause instanceof RefusedRequest refused) {
-            return of(refused.why()).answer(detail);
+        if (cause instanceof RefusedRequest rejected) {
+            return of(rejected.reason()).response(detail);
         }
         if (cause instanceof IllegalArgumentException) {
-            return MALFORMED.answer(detail);
+            return MALFORMED.response(detail);
         }
-        if (!(cause instanceof RaftQueueException known)) {
-            return INTERNAL.answer(detail);
+        if (!(cause instanceof RaftQueueException queueException)) {
+            return INTERNAL.response(detail);
         }
-        if (known.retry() == RaftQueueException.Retry.MAY_HAVE_BEEN_APPLIED) {
-            return OUTCOME_UNKNOWN.answer(detail);
+        if (queueException.retry() == RaftQueueException.Retry.MAY_HAVE_BEEN_APPLIED) {
+            return OUTCOME_UNKNOWN.response(detail);
         }
-        return of(known).answer(detail);
+        return of(queueException).response(detail);
     }
 
     /** Whether a response with this status means that the request may or may not have been applied. */
-    public static boolean leavesOpen(int status) {
+    public static boolean isOutcomeUnknown(int status) {
         return status == 504 || status == 500 || status == 410;
     }
 
-    private static Problem of(RefusedRequest.Why why) {
-        return switch (why) {
+    private static Problem of(RefusedRequest.Reason reason) {
+        return switch (reason) {
             case NO_SUCH_QUEUE -> NOT_FOUND;
             case LEASED -> LEASED;
             case SESSION_OVER -> SESSION_OVER;
         };
     }
 
-    private static Problem of(RaftQueueException known) {
-        if (known instanceof MembershipException membership) {
+    private static Problem of(RaftQueueException queueException) {
+        if (queueException instanceof MembershipException membership) {
             return switch (membership.reason()) {
                 case UNREACHABLE -> UNREACHABLE;
                 case CONFLICT -> CONFLICT;
@@ -153,7 +153,7 @@ public enum Problem {
             };
         }
         for (Problem problem : values()) {
-            if (problem.exception != null && problem.exception.isInstance(known)) {
+            if (problem.exception != null && problem.exception.isInstance(queueException)) {
                 return problem;
             }
         }
@@ -161,18 +161,18 @@ public enum Problem {
     }
 
     /** Thrown by a handler to reject a request; carries the response. */
-    public static final class Refusal extends RuntimeException {
+    public static final class Rejection extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        private final transient Response answer;
+        private final transient Response response;
 
-        private Refusal(Response answer) {
-            super("rejected with " + answer.status(), null, false, false);
-            this.answer = answer;
+        private Rejection(Response response) {
+            super("rejected with " + response.status(), null, false, false);
+            this.response = response;
         }
 
-        public Response answer() {
-            return answer;
+        public Response response() {
+            return response;
         }
     }
 }

@@ -20,11 +20,11 @@ public record Response(
         @Nullable String contentType,
         List<byte[]> body,
         Map<String, String> headers,
-        @Nullable Rest rest,
+        @Nullable ChunkSource rest,
         Runnable undelivered,
         Problem.@Nullable Details error) {
     /** Supplies the remainder of a streamed response, one chunk at a time. */
-    public interface Rest {
+    public interface ChunkSource {
         /**
          * Returns a future for the next chunk; an empty chunk marks the end. If the future fails, the client must be
          * able to tell that the response is truncated. Call only after the previous chunk has been sent.
@@ -32,7 +32,7 @@ public record Response(
         CompletableFuture<byte[]> next();
     }
 
-    private static final Runnable NOT_MISSED = new Runnable() {
+    private static final Runnable NO_OP = new Runnable() {
         @Override
         public void run() {}
     };
@@ -41,11 +41,11 @@ public record Response(
     public static final String TEXT = "text/plain; charset=utf-8";
 
     public static Response empty(int status) {
-        return new Response(status, null, List.of(), Map.of(), null, NOT_MISSED, null);
+        return new Response(status, null, List.of(), Map.of(), null, NO_OP, null);
     }
 
     static Response error(int status, Problem.Details error) {
-        return new Response(status, null, List.of(), Map.of(), null, NOT_MISSED, error);
+        return new Response(status, null, List.of(), Map.of(), null, NO_OP, error);
     }
 
     /** Returns a response with this compact JSON and a trailing LF. */
@@ -59,18 +59,18 @@ public record Response(
     }
 
     public static Response of(int status, String contentType, byte[] body) {
-        return new Response(status, contentType, List.of(body), Map.of(), null, NOT_MISSED, null);
+        return new Response(status, contentType, List.of(body), Map.of(), null, NO_OP, null);
     }
 
     /** Returns a response with this JSON, without adding an LF. */
     public static Response json(ResponseBuffer body) {
-        return new Response(200, JSON, body.pieces(), Map.of(), null, NOT_MISSED, null);
+        return new Response(200, JSON, body.chunks(), Map.of(), null, NO_OP, null);
     }
 
     public long length() {
         long length = 0;
-        for (byte[] piece : body) {
-            length += piece.length;
+        for (byte[] chunk : body) {
+            length += chunk.length;
         }
         return length;
     }
@@ -86,17 +86,17 @@ public record Response(
     }
 
     /** Returns a copy of this response that continues with a streamed body. */
-    public Response followedBy(Rest more) {
+    public Response followedBy(ChunkSource more) {
         return new Response(status, contentType, body, headers, more, undelivered, error);
     }
 
     /** Whether something must be undone if the response does not reach the client. */
-    public boolean mustArrive() {
-        return undelivered != NOT_MISSED;
+    public boolean requiresDelivery() {
+        return undelivered != NO_OP;
     }
 
     /** Returns a copy of this response that runs {@code whenUndelivered} if it does not reach the client. */
-    public Response orElse(Runnable whenUndelivered) {
+    public Response onUndelivered(Runnable whenUndelivered) {
         return new Response(status, contentType, body, headers, rest, whenUndelivered, error);
     }
 

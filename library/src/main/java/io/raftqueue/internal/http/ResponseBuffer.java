@@ -11,13 +11,13 @@ import java.util.function.LongConsumer;
  * times its size. Memory is reserved before each allocation.
  */
 public final class ResponseBuffer {
-    public static final int PIECE = 64 << 10;
+    public static final int CHUNK_BYTES = 64 << 10;
 
-    private static final int FIRST = 512;
+    private static final int INITIAL_BYTES = 512;
 
     private final LongConsumer reserve;
-    private final List<byte[]> full = new ArrayList<>();
-    private byte[] last = new byte[FIRST];
+    private final List<byte[]> fullChunks = new ArrayList<>();
+    private byte[] last = new byte[INITIAL_BYTES];
     private int size;
 
     /**
@@ -40,10 +40,10 @@ public final class ResponseBuffer {
             if (size == last.length) {
                 grow();
             }
-            int some = Math.min(bytes.length - from, last.length - size);
-            System.arraycopy(bytes, from, last, size, some);
-            size += some;
-            from += some;
+            int count = Math.min(bytes.length - from, last.length - size);
+            System.arraycopy(bytes, from, last, size, count);
+            size += count;
+            from += count;
         }
     }
 
@@ -52,21 +52,21 @@ public final class ResponseBuffer {
     }
 
     private void grow() {
-        if (last.length < PIECE) {
+        if (last.length < CHUNK_BYTES) {
             reserve.accept(last.length);
             last = Arrays.copyOf(last, 2 * last.length);
         } else {
-            reserve.accept(PIECE);
-            full.add(last);
-            last = new byte[PIECE];
+            reserve.accept(CHUNK_BYTES);
+            fullChunks.add(last);
+            last = new byte[CHUNK_BYTES];
             size = 0;
         }
     }
 
     /** Returns the contents. Do not write after this call. */
-    public List<byte[]> pieces() {
-        var pieces = new ArrayList<>(full);
-        pieces.add(Arrays.copyOf(last, size));
-        return pieces;
+    public List<byte[]> chunks() {
+        var chunks = new ArrayList<>(fullChunks);
+        chunks.add(Arrays.copyOf(last, size));
+        return chunks;
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param path the segments; {@code /} has none
  */
 public record Uri(List<String> path, List<Parameter> query) {
-    private static final int LONGEST_QUOTE = 60;
+    private static final int MAX_QUOTE_LENGTH = 60;
 
     record Parameter(String name, String value) {}
 
@@ -54,7 +54,7 @@ public record Uri(List<String> path, List<Parameter> query) {
             int high = i + 2 < text.length() ? hex(text.charAt(i + 1)) : -1;
             int low = i + 2 < text.length() ? hex(text.charAt(i + 2)) : -1;
             if (high < 0 || low < 0) {
-                throw Problem.MALFORMED.refuse(where + " has a % that is not followed by two hex digits");
+                throw Problem.MALFORMED.reject(where + " has a % that is not followed by two hex digits");
             }
             bytes.put((byte) (high << 4 | low));
             i += 2;
@@ -62,7 +62,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         try {
             return StandardCharsets.UTF_8.newDecoder().decode(bytes.flip()).toString();
         } catch (CharacterCodingException e) {
-            throw Problem.MALFORMED.refuse(where + " is not UTF-8 after percent-decoding");
+            throw Problem.MALFORMED.reject(where + " is not UTF-8 after percent-decoding");
         }
     }
 
@@ -77,7 +77,7 @@ public record Uri(List<String> path, List<Parameter> query) {
         for (Parameter parameter : query) {
             if (parameter.name().equals(name)) {
                 if (found != null) {
-                    throw Problem.MALFORMED.refuse(name + " is given twice");
+                    throw Problem.MALFORMED.reject(name + " is given twice");
                 }
                 found = parameter.value();
             }
@@ -89,65 +89,65 @@ public record Uri(List<String> path, List<Parameter> query) {
     public void allowOnly(SortedSet<String> names) {
         for (Parameter parameter : query) {
             if (!names.contains(parameter.name())) {
-                throw Problem.MALFORMED.refuse("parameter " + shortened(parameter.name())
+                throw Problem.MALFORMED.reject("parameter " + abbreviate(parameter.name())
                         + " is not known here; known: " + String.join(", ", names));
             }
         }
     }
 
     /** Parses a duration parameter such as {@code 500ms}, {@code 30s}, {@code 5m} or {@code 1h}. */
-    public Duration duration(String name, Duration least, Duration most, Duration unset) {
-        String given = parameter(name);
-        if (given == null) {
-            return unset;
+    public Duration duration(String name, Duration min, Duration max, Duration defaultValue) {
+        String raw = parameter(name);
+        if (raw == null) {
+            return defaultValue;
         }
-        Duration value = TimeText.parse(given);
-        if (value == null || value.compareTo(least) < 0 || value.compareTo(most) > 0) {
-            throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": it must be a number and a unit (ms, s, m, h, d), "
-                            + TimeText.of(least.toMillis()) + " to " + TimeText.of(most.toMillis()) + ", such as 2s");
+        Duration value = TimeText.parse(raw);
+        if (value == null || value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+            throw Problem.MALFORMED.reject(
+                    name + " is " + abbreviate(raw) + ": it must be a number and a unit (ms, s, m, h, d), "
+                            + TimeText.of(min.toMillis()) + " to " + TimeText.of(max.toMillis()) + ", such as 2s");
         }
         return value;
     }
 
-    public int number(String name, int least, int most, int unset) {
-        String given = parameter(name);
-        if (given == null) {
-            return unset;
+    public int number(String name, int min, int max, int defaultValue) {
+        String raw = parameter(name);
+        if (raw == null) {
+            return defaultValue;
         }
-        if (!given.matches("[0-9]{1,9}") || Integer.parseInt(given) < least || Integer.parseInt(given) > most) {
-            throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": it must be a whole number from " + least + " to " + most);
+        if (!raw.matches("[0-9]{1,9}") || Integer.parseInt(raw) < min || Integer.parseInt(raw) > max) {
+            throw Problem.MALFORMED.reject(
+                    name + " is " + abbreviate(raw) + ": it must be a whole number from " + min + " to " + max);
         }
-        return Integer.parseInt(given);
+        return Integer.parseInt(raw);
     }
 
     public long id(String name) {
-        String given = parameter(name);
-        return given == null ? 0 : id(name, given);
+        String raw = parameter(name);
+        return raw == null ? 0 : id(name, raw);
     }
 
-    public static long id(String name, String given) {
-        if (!given.matches("[1-9][0-9]{0,17}")) {
-            throw Problem.MALFORMED.refuse(
-                    name + " is " + shortened(given) + ": a message id must be a positive whole number");
+    public static long id(String name, String raw) {
+        if (!raw.matches("[1-9][0-9]{0,17}")) {
+            throw Problem.MALFORMED.reject(
+                    name + " is " + abbreviate(raw) + ": a message id must be a positive whole number");
         }
-        return Long.parseLong(given);
+        return Long.parseLong(raw);
     }
 
     public boolean flag(String name) {
-        String given = parameter(name);
-        if (given == null || given.equals("false")) {
+        String raw = parameter(name);
+        if (raw == null || raw.equals("false")) {
             return false;
         }
-        if (!given.equals("true")) {
-            throw Problem.MALFORMED.refuse(name + " is " + shortened(given) + ": it must be true or false");
+        if (!raw.equals("true")) {
+            throw Problem.MALFORMED.reject(name + " is " + abbreviate(raw) + ": it must be true or false");
         }
         return true;
     }
 
     /** Quotes and truncates client input for an error message. */
-    public static String shortened(String given) {
-        return "\"" + (given.length() > LONGEST_QUOTE ? given.substring(0, LONGEST_QUOTE) + "…" : given) + "\"";
+    public static String abbreviate(String raw) {
+        return "\"" + (raw.length() > MAX_QUOTE_LENGTH ? raw.substring(0, MAX_QUOTE_LENGTH) + "…" : raw) + "\"";
     }
 }

@@ -32,7 +32,7 @@ public final class ConnectionPool implements AutoCloseable {
     /** Most recently used first, so that surplus connections expire. */
     private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
-    private final AtomicBoolean watched = new AtomicBoolean();
+    private final AtomicBoolean evictionScheduled = new AtomicBoolean();
     private final AtomicInteger failedConnects = new AtomicInteger();
     private volatile boolean closed;
 
@@ -60,30 +60,30 @@ public final class ConnectionPool implements AutoCloseable {
      * @throws NotSentException if the server certainly did not receive the request
      * @throws SocketTimeoutException if either timeout expires
      */
-    public HttpAnswer send(HttpRequest request, int silenceMillis, long wholeMillis) throws IOException {
-        ServerConnection kept = reusable();
-        ServerConnection connection = kept == null ? unconnected() : kept;
-        Future<?> deadline = timer.schedule(connection::timeOut, wholeMillis, TimeUnit.MILLISECONDS);
-        HttpAnswer answer = null;
+    public ClientResponse send(HttpRequest request, int readTimeoutMillis, long totalTimeoutMillis) throws IOException {
+        ServerConnection pooled = reusable();
+        ServerConnection connection = pooled == null ? unconnected() : pooled;
+        Future<?> deadline = timer.schedule(connection::timeOut, totalTimeoutMillis, TimeUnit.MILLISECONDS);
+        ClientResponse response = null;
         try {
-            connection.allowSilence(silenceMillis);
-            if (kept == null) {
+            connection.setReadTimeout(readTimeoutMillis);
+            if (pooled == null) {
                 connect(connection);
             }
-            answer = new HttpAnswer(this, connection, connection.exchange(request), deadline);
-            return answer;
+            response = new ClientResponse(this, connection, connection.exchange(request), deadline);
+            return response;
         } catch (NotSentException e) {
             throw e;
         } catch (SSLHandshakeException e) {
             // With TLS 1.3, the first read reveals that the server rejected this client. Without such an alert, the
             // connection simply closed, possibly after the request was received.
-            throw kept == null && String.valueOf(e.getMessage()).contains("Received fatal alert")
+            throw pooled == null && String.valueOf(e.getMessage()).contains("Received fatal alert")
                     ? new NotSentException(e)
                     : e;
         } catch (IOException e) {
-            throw connection.explained(e);
+            throw connection.translate(e);
         } finally {
-            if (answer == null) {
+            if (response == null) {
                 deadline.cancel(false);
                 discard(connection);
             }
@@ -92,7 +92,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private @Nullable ServerConnection reusable() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
-            if (next.connection().isQuiet()) {
+            if (next.connection().isReusable()) {
                 return next.connection();
             }
             discard(next.connection());
@@ -118,41 +118,41 @@ public final class ConnectionPool implements AutoCloseable {
             connection.open(tls, failedConnects.get());
         } catch (IOException | RuntimeException e) {
             failedConnects.incrementAndGet();
-            throw new NotSentException(e instanceof IOException failure ? connection.explained(failure) : e);
+            throw new NotSentException(e instanceof IOException failure ? connection.translate(failure) : e);
         }
     }
 
     void release(ServerConnection connection, boolean reusable) {
         if (reusable) {
             idle.addFirst(new Idle(connection, System.nanoTime()));
-            watchIdle();
+            scheduleEviction();
         } else {
             discard(connection);
         }
     }
 
     /** Schedules eviction only while there are idle connections, so that an unclosed pool can be garbage collected. */
-    private void watchIdle() {
-        if (!idle.isEmpty() && !watched.getAndSet(true)) {
+    private void scheduleEviction() {
+        if (!idle.isEmpty() && !evictionScheduled.getAndSet(true)) {
             var unused = timer.schedule(this::closeIdle, IDLE_NANOS / 6, TimeUnit.NANOSECONDS);
         }
     }
 
     private void closeIdle() {
-        for (Idle each : List.copyOf(idle)) {
-            if (System.nanoTime() - each.since() > IDLE_NANOS && idle.remove(each)) {
-                discard(each.connection());
+        for (Idle entry : List.copyOf(idle)) {
+            if (System.nanoTime() - entry.since() > IDLE_NANOS && idle.remove(entry)) {
+                discard(entry.connection());
             }
         }
-        watched.set(false);
-        watchIdle();
+        evictionScheduled.set(false);
+        scheduleEviction();
     }
 
     /**
      * Closes the idle connections, so that the next request opens a new one, which a load balancer may route to another
      * server.
      */
-    public void leave() {
+    public void discardIdle() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
         }

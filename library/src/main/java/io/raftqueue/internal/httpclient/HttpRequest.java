@@ -12,7 +12,7 @@ import java.util.List;
 public record HttpRequest(String method, String target, List<String> headers, byte[] body) {
     public HttpRequest {
         check(target, '!');
-        headers.forEach(each -> check(each, ' '));
+        headers.forEach(header -> check(header, ' '));
     }
 
     /** The exception omits the text, which may be a token. */

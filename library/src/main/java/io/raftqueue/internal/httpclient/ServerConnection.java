@@ -33,14 +33,14 @@ final class ServerConnection {
     private static final int BUFFER_BYTES = 16 << 10;
 
     /** Bounds each write, because the JDK copies it into a native buffer that each thread retains. */
-    private static final int PIECE_BYTES = 128 << 10;
+    private static final int CHUNK_BYTES = 128 << 10;
 
     private final HostPort server;
     private final SocketChannel channel = SocketChannel.open();
     private String prefix = "";
     private InputStream in = InputStream.nullInputStream();
     private OutputStream out = OutputStream.nullOutputStream();
-    private volatile boolean overdue;
+    private volatile boolean timedOut;
 
     ServerConnection(HostPort server) throws IOException {
         this.server = server;
@@ -52,13 +52,13 @@ final class ServerConnection {
      * @param tls null for plain HTTP
      * @param attempt selects one of the host's addresses, round-robin
      */
-    void open(@Nullable SSLContext tls, int turn) throws IOException {
+    void open(@Nullable SSLContext tls, int attempt) throws IOException {
         HostPort proxy = proxy(tls == null ? "http" : "https");
         Socket socket = channel.socket();
         socket.setTcpNoDelay(true);
         try {
             List<InetSocketAddress> all = (proxy == null ? server : proxy).resolveAll(0);
-            socket.connect(all.get(Math.floorMod(turn, all.size())), CONNECT_MILLIS);
+            socket.connect(all.get(Math.floorMod(attempt, all.size())), CONNECT_MILLIS);
         } catch (IOException e) {
             throw proxy == null ? e : new ConnectException("proxy " + proxy + " is unreachable: " + Causes.oneLine(e));
         }
@@ -72,7 +72,7 @@ final class ServerConnection {
             if (proxy != null) {
                 tunnel(socket, proxy);
             }
-            socket = secured(socket, tls);
+            socket = startTls(socket, tls);
         } else if (proxy != null) {
             prefix = "http://" + server;
         }
@@ -92,14 +92,14 @@ final class ServerConnection {
 
     private void tunnel(Socket socket, HostPort proxy) throws IOException {
         socket.getOutputStream().write(head(new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0])));
-        int status = AnswerHead.read(socket.getInputStream()).status();
+        int status = ResponseHead.read(socket.getInputStream()).status();
         if (status >= 300) {
             throw new ConnectException("proxy " + proxy + " responds with HTTP " + status
                     + ": allow this server in the proxy, or add the server to http.nonProxyHosts");
         }
     }
 
-    private Socket secured(Socket plain, SSLContext tls) throws IOException {
+    private Socket startTls(Socket plain, SSLContext tls) throws IOException {
         var socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -112,20 +112,20 @@ final class ServerConnection {
         return request.head(prefix, server.toString()).getBytes(StandardCharsets.US_ASCII);
     }
 
-    AnswerHead exchange(HttpRequest request) throws IOException {
+    ResponseHead exchange(HttpRequest request) throws IOException {
         byte[] body = request.body();
         try {
             out.write(head(request));
-            for (int from = 0; from < body.length; from += PIECE_BYTES) {
-                out.write(body, from, Math.min(PIECE_BYTES, body.length - from));
+            for (int from = 0; from < body.length; from += CHUNK_BYTES) {
+                out.write(body, from, Math.min(CHUNK_BYTES, body.length - from));
             }
             out.flush();
-        } catch (IOException notTaken) {
-            AnswerHead refusal =
-                    AnswerHead.read(in); // the server may have sent an early response; if not, this fails too
-            return new AnswerHead(refusal.status(), false, refusal.headers());
+        } catch (IOException writeFailure) {
+            ResponseHead early =
+                    ResponseHead.read(in); // the server may have sent an early response; if not, this fails too
+            return new ResponseHead(early.status(), false, early.headers());
         }
-        return AnswerHead.read(in);
+        return ResponseHead.read(in);
     }
 
     InputStream input() {
@@ -133,7 +133,7 @@ final class ServerConnection {
     }
 
     /** Sets the timeout of subsequent reads. */
-    void allowSilence(int millis) {
+    void setReadTimeout(int millis) {
         try {
             channel.socket().setSoTimeout(millis);
         } catch (SocketException closed) {
@@ -145,7 +145,7 @@ final class ServerConnection {
      * Whether nothing, not even end of stream, has arrived since the last response. Checked before reuse, because the
      * outcome of a request sent on a closed connection would be unknown.
      */
-    boolean isQuiet() {
+    boolean isReusable() {
         try {
             channel.configureBlocking(false);
             boolean quiet = channel.read(ByteBuffer.allocate(1)) == 0;
@@ -158,13 +158,13 @@ final class ServerConnection {
 
     /** Closes the connection because its request timed out. */
     void timeOut() {
-        overdue = true;
+        timedOut = true;
         close();
     }
 
     /** Returns the failure, or a timeout exception if a timeout caused it. */
-    IOException explained(IOException failure) {
-        return overdue ? new SocketTimeoutException("no complete response in time") : failure;
+    IOException translate(IOException failure) {
+        return timedOut ? new SocketTimeoutException("no complete response in time") : failure;
     }
 
     /** Aborts any I/O in progress. Never blocks, and therefore sends no TLS close_notify. */

@@ -35,7 +35,7 @@ final class RaftProtocol extends RAFT {
 
     /** Chains the notifications, so that role changes are delivered in order. */
     @GuardedBy("this")
-    private CompletableFuture<?> told = CompletableFuture.completedFuture(null);
+    private CompletableFuture<?> notifications = CompletableFuture.completedFuture(null);
 
     /** The consensus module starts as a learner. */
     @GuardedBy("this")
@@ -105,12 +105,13 @@ final class RaftProtocol extends RAFT {
         last = to;
         if (role(from) != role(to)) {
             for (RoleChange listener : listeners) {
-                told = told.handleAsync((before, failure) -> tell(listener, role(to)), callbacks);
+                notifications =
+                        notifications.handleAsync((before, failure) -> notifyListener(listener, role(to)), callbacks);
             }
         }
     }
 
-    private Role tell(RoleChange listener, Role role) {
+    private Role notifyListener(RoleChange listener, Role role) {
         try {
             listener.roleChanged(role);
         } catch (RuntimeException | Error e) {
@@ -209,19 +210,19 @@ final class RaftProtocol extends RAFT {
     /** See {@link RaftChannel.Node#append}. */
     @Override
     public CompletableFuture<byte[]> setAsync(byte[] buffer, int offset, int length, Options options) {
-        var answer = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
+        var response = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
         var unused = node.append(Arrays.copyOfRange(buffer, offset, offset + length))
                 .handleAsync(
-                        (results, e) -> e == null ? answer.complete(results) : answer.completeExceptionally(e),
+                        (results, e) -> e == null ? response.complete(results) : response.completeExceptionally(e),
                         callbacks);
-        return answer;
+        return response;
     }
 
     @Override
     public CompletableFuture<byte[]> setAsync(
             byte[] buffer, int offset, int length, boolean internal, Options options) {
         if (internal) {
-            throw ofMembers();
+            throw membershipUnsupported();
         }
         return setAsync(buffer, offset, length, options);
     }
@@ -269,44 +270,44 @@ final class RaftProtocol extends RAFT {
 
     @Override
     public RAFT members(Collection<String> members) {
-        throw ofMembers();
+        throw membershipUnsupported();
     }
 
     @Override
     public int currentTerm(long term) {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
     @Override
     public long createNewTerm() {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
     @Override
     public RAFT votedFor(Address member) {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
     @Override
     public RAFT leader(Address leader) {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
     @Override
     public RAFT setLeaderAndTerm(Address leader, long term) {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
     @Override
     public int trySetLeaderAndTerm(Address leader, long term) {
-        throw ofElections();
+        throw electionUnsupported();
     }
 
-    private static UnsupportedOperationException ofMembers() {
+    private static UnsupportedOperationException membershipUnsupported() {
         return new UnsupportedOperationException("members change by RaftNode.join and RaftNode.remove");
     }
 
-    private static UnsupportedOperationException ofElections() {
+    private static UnsupportedOperationException electionUnsupported() {
         return new UnsupportedOperationException("elections set term, vote and leader: use RaftNode.lead");
     }
 }

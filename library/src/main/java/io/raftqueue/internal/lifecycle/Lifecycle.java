@@ -21,7 +21,7 @@ public final class Lifecycle {
     private final AtomicBoolean closing = new AtomicBoolean();
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private volatile @Nullable Supplier<RuntimeException> refusal;
+    private volatile @Nullable Supplier<RuntimeException> rejection;
     private volatile @Nullable Thread closer;
 
     /** Begins the shutdown. Returns true to the first caller only, which must call {@link #finishClose}. */
@@ -39,24 +39,24 @@ public final class Lifecycle {
     }
 
     /** Rejects new calls with this exception, which replaces an earlier one. */
-    public void stop(Supplier<RuntimeException> why) {
-        refusal = why;
+    public void stop(Supplier<RuntimeException> exception) {
+        rejection = exception;
     }
 
     public boolean isStopped() {
-        return refusal != null;
+        return rejection != null;
     }
 
     /** Supplies the exception for new calls; null while they are accepted. */
-    public @Nullable Supplier<RuntimeException> refusal() {
-        return refusal;
+    public @Nullable Supplier<RuntimeException> rejection() {
+        return rejection;
     }
 
     /** Throws the exception for new calls if they are rejected. */
     public void checkRunning() {
-        Supplier<RuntimeException> why = refusal;
-        if (why != null) {
-            throw why.get();
+        Supplier<RuntimeException> exception = rejection;
+        if (exception != null) {
+            throw exception.get();
         }
     }
 

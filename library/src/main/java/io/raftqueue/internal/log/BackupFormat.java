@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  * <pre>
  * type 0:  i64  wall-clock time of creation, in milliseconds since 1970
  *          u8   1 = the clocks are known
- *          i64  term, i64 time, i64 how far the wall clock is ahead, u8 1 = shared, as in {@link ClockNote}; else zeros
+ *          i64  term, i64 time, i64 how far the wall clock is ahead, u8 1 = shared, as in {@link ClockCheckpoint}; else zeros
  * </pre>
  *
  * Readers ignore any further bytes in that frame.
@@ -23,8 +23,8 @@ final class BackupFormat {
 
     private BackupFormat() {}
 
-    static byte[] head(BackupOrigin origin) {
-        ClockNote clock = origin.clock();
+    static byte[] encodeHeader(BackupOrigin origin) {
+        ClockCheckpoint clock = origin.clock();
         ByteBuffer payload = ByteBuffer.allocate(ORIGIN_BYTES).putLong(origin.millis());
         if (clock != null) {
             payload.put((byte) 1).putLong(clock.term()).putLong(clock.time()).putLong(clock.wallAhead());
@@ -42,11 +42,11 @@ final class BackupFormat {
      *
      * @throws BufferUnderflowException if the payload is too short
      */
-    static BackupOrigin origin(byte[] payload) {
+    static BackupOrigin decodeOrigin(byte[] payload) {
         ByteBuffer in = ByteBuffer.wrap(payload);
         long millis = in.getLong();
         boolean known = in.get() == 1;
-        ClockNote clock = new ClockNote(in.getLong(), in.getLong(), in.getLong(), in.get() == 1);
+        ClockCheckpoint clock = new ClockCheckpoint(in.getLong(), in.getLong(), in.getLong(), in.get() == 1);
         return new BackupOrigin(millis, known ? clock : null);
     }
 }

@@ -8,4 +8,4 @@ import org.jspecify.annotations.Nullable;
  * @param millis wall-clock time in epoch milliseconds
  * @param clock the cluster's clocks at that time, or null if the node did not know them
  */
-public record BackupOrigin(long millis, @Nullable ClockNote clock) {}
+public record BackupOrigin(long millis, @Nullable ClockCheckpoint clock) {}

@@ -23,12 +23,12 @@ public final class BackupReader {
 
     /** Receives each frame of the backup's snapshot after it has been verified. */
     interface Sink {
-        void take(byte[] frame) throws IOException;
+        void accept(byte[] frame) throws IOException;
     }
 
     private final InputStream in;
     private final Sink sink;
-    private long at;
+    private long position;
 
     private BackupReader(InputStream in, Sink sink) {
         this.in = in;
@@ -43,7 +43,7 @@ public final class BackupReader {
     /**
      * Restores a backup into an empty log. Atomic: after a crash the log is either unchanged or fully restored.
      *
-     * @throws DamagedBackupException if the backup is incomplete or corrupt; the log is unchanged
+     * @throws CorruptBackupException if the backup is incomplete or corrupt; the log is unchanged
      * @throws NoSpaceException if the disk is full; the log is unchanged
      */
     public static Content restore(InputStream in, SegmentedLog log) throws IOException {
@@ -51,22 +51,22 @@ public final class BackupReader {
             Content content = readAll(in, frame -> {
                 long next = snapshot.offset() + frame.length;
                 if (snapshot.write(snapshot.offset(), frame) != next) {
-                    throw noRoom();
+                    throw noSpace();
                 }
             });
             if (!snapshot.complete()) {
-                throw noRoom();
+                throw noSpace();
             }
             snapshot.install();
-            ClockNote clock = content.origin().clock();
+            ClockCheckpoint clock = content.origin().clock();
             if (clock != null) {
-                log.noteClockForGood(clock);
+                log.saveClockDurably(clock);
             }
             return content;
         }
     }
 
-    private static NoSpaceException noRoom() {
+    private static NoSpaceException noSpace() {
         return new NoSpaceException(
                 "not enough disk space for the backup: free some space or choose another directory", null);
     }
@@ -74,65 +74,65 @@ public final class BackupReader {
     /**
      * Reads a backup to its end.
      *
-     * @throws DamagedBackupException if it is incomplete or corrupt; the caller must discard what the sink received
+     * @throws CorruptBackupException if it is incomplete or corrupt; the caller must discard what the sink received
      */
     static Content readAll(InputStream in, Sink sink) throws IOException {
         BackupReader reader = new BackupReader(in, sink);
         try {
             return reader.read();
-        } catch (IllegalArgumentException | BufferUnderflowException nonsense) {
-            throw reader.damaged("its content is invalid (" + nonsense.getMessage() + ")");
+        } catch (IllegalArgumentException | BufferUnderflowException malformed) {
+            throw reader.corruption("its content is invalid (" + malformed.getMessage() + ")");
         }
     }
 
-    private DamagedBackupException damaged(String what) {
-        return new DamagedBackupException(what + ", at byte " + at);
+    private CorruptBackupException corruption(String reason) {
+        return new CorruptBackupException(reason + ", at byte " + position);
     }
 
     private Content read() throws IOException {
         long magic = ByteBuffer.wrap(bytes(Long.BYTES)).getLong();
         if (magic >>> 8 != BackupFormat.MAGIC >>> 8) {
-            at = 0;
-            throw damaged("it has no backup header");
+            position = 0;
+            throw corruption("it has no backup header");
         } else if (magic != BackupFormat.MAGIC) {
-            throw new DamagedBackupException("it has format " + (magic & 0xFF)
+            throw new CorruptBackupException("it has format " + (magic & 0xFF)
                     + ", and this release reads up to 1: use the release that wrote it, or a newer one");
         }
-        BackupOrigin origin = BackupFormat.origin(payload(frame(), BackupFormat.ORIGIN));
+        BackupOrigin origin = BackupFormat.decodeOrigin(payload(readFrame(), BackupFormat.ORIGIN));
         byte[] begin = bytes(TransferFormat.MAGIC_BYTES);
         if (ByteBuffer.wrap(begin).getLong() != TransferFormat.MAGIC) {
-            throw damaged("its snapshot has an unsupported format");
+            throw corruption("its snapshot has an unsupported format");
         }
-        sink.take(begin);
-        byte[] first = frame();
+        sink.accept(begin);
+        byte[] first = readFrame();
         TransferredSnapshot snapshot = TransferFormat.snapshot(payload(first, TransferFormat.SNAPSHOT));
-        sink.take(first);
-        long messages = messages(snapshot.messages());
-        byte[] last = frame();
+        sink.accept(first);
+        long messages = readMessages(snapshot.messages());
+        byte[] last = readFrame();
         if (ByteBuffer.wrap(payload(last, TransferFormat.END)).getLong() != messages) {
-            throw damaged("messages are missing");
+            throw corruption("messages are missing");
         }
-        sink.take(last);
-        long end = at;
+        sink.accept(last);
+        long end = position;
         if (in.read() >= 0) {
-            throw damaged("it has trailing data");
+            throw corruption("it has trailing data");
         }
         StoredSnapshot stored = snapshot.file().snapshot();
         return new Content(origin, stored.index(), stored.term(), messages, end);
     }
 
-    private long messages(List<MessageRange> ranges) throws IOException {
+    private long readMessages(List<MessageRange> ranges) throws IOException {
         long all = 0;
         for (MessageRange range : ranges) {
             for (long id = range.firstId(); id < range.end(); ) {
-                byte[] frame = frame();
+                byte[] frame = readFrame();
                 byte[] payload = payload(frame, TransferFormat.MESSAGES);
                 int count = CompactedFile.messagesIn(payload);
                 ByteBuffer b = ByteBuffer.wrap(payload);
                 if (b.getLong(0) != range.queueUid() || b.getLong(8) != id || count > range.end() - id) {
-                    throw damaged("messages are missing");
+                    throw corruption("messages are missing");
                 }
-                sink.take(frame);
+                sink.accept(frame);
                 id += count;
             }
             all += range.count();
@@ -141,30 +141,30 @@ public final class BackupReader {
     }
 
     /** Reads the next frame and verifies its checksum. */
-    private byte[] frame() throws IOException {
-        byte[] head = bytes(TransferFormat.FRAME_HEAD);
+    private byte[] readFrame() throws IOException {
+        byte[] head = bytes(TransferFormat.FRAME_HEADER_BYTES);
         int length = ByteBuffer.wrap(head).getInt(1);
-        if (length < 0 || length > TransferFormat.LARGEST_FRAME) {
-            throw damaged("its checksum does not match");
+        if (length < 0 || length > TransferFormat.MAX_FRAME_BYTES) {
+            throw corruption("its checksum does not match");
         }
-        byte[] rest = bytes(length + TransferFormat.FRAME_TAIL);
+        byte[] rest = bytes(length + TransferFormat.FRAME_TRAILER_BYTES);
         byte[] frame = ByteBuffer.allocate(head.length + rest.length)
                 .put(head)
                 .put(rest)
                 .array();
         int end = head.length + length;
         if (ByteBuffer.wrap(frame).getInt(end) != Checksum.UNSALTED.of(frame, 0, end)) {
-            throw damaged("its checksum does not match");
+            throw corruption("its checksum does not match");
         }
         return frame;
     }
 
     private byte[] payload(byte[] frame, byte type) throws IOException {
         if (frame[0] != type) {
-            throw damaged("found a frame of type " + frame[0] + " where type " + type + " was expected");
+            throw corruption("found a frame of type " + frame[0] + " where type " + type + " was expected");
         }
-        int end = frame.length - TransferFormat.FRAME_TAIL;
-        return Arrays.copyOfRange(frame, TransferFormat.FRAME_HEAD, end);
+        int end = frame.length - TransferFormat.FRAME_TRAILER_BYTES;
+        return Arrays.copyOfRange(frame, TransferFormat.FRAME_HEADER_BYTES, end);
     }
 
     /**
@@ -172,9 +172,9 @@ public final class BackupReader {
      */
     private byte[] bytes(int count) throws IOException {
         byte[] read = in.readNBytes(count);
-        at += read.length;
+        position += read.length;
         if (read.length < count) {
-            throw damaged(at == 0 ? "it is empty" : "it is truncated");
+            throw corruption(position == 0 ? "it is empty" : "it is truncated");
         }
         return read;
     }

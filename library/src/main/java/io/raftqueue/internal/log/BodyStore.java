@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the bodies of messages, from their entry in memory or on disk, or a {@link CompactedFile}. Thread-safe. */
 final class BodyStore {
-    private static final int MOST_AT_ONCE = 4096;
+    private static final int MAX_BATCH_MESSAGES = 4096;
     /** The size above which an entry counts as large: few such entries fit into the read cache. */
-    private static final int LARGE = 1 << 20;
+    private static final int LARGE_ENTRY_BYTES = 1 << 20;
     /** Copying a message out of an entry up to this size takes less time than waking another thread. */
-    private static final int SMALL = 256 << 10;
+    private static final int SMALL_ENTRY_BYTES = 256 << 10;
 
-    private final LogParts parts;
+    private final LogComponents parts;
     final BodyReader format;
-    private final BodiesAhead ahead = new BodiesAhead();
+    private final BodyReadAheadCache readAhead = new BodyReadAheadCache();
 
-    BodyStore(LogParts parts, BodyReader format) {
+    BodyStore(LogComponents parts, BodyReader format) {
         this.parts = parts;
         this.format = format;
     }
@@ -28,38 +28,38 @@ final class BodyStore {
         if (queue == null || !queue.isReadable(id)) {
             return null;
         }
-        RunList.Place place = queue.place(id);
-        Entry entry = place == null ? null : parts.reader.inMemory(place.entry());
-        if (place != null && entry == null) {
-            byte[] known = ahead.body(queueUid, id);
-            if (known != null) {
-                return known;
+        RunList.Location location = queue.locate(id);
+        Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
+        if (location != null && entry == null) {
+            byte[] cached = readAhead.body(queueUid, id);
+            if (cached != null) {
+                return cached;
             }
-            entry = parts.reader.entry(place.entry());
-            if (entry != null && entry.payload().length > LARGE) {
-                keepNext(queue, id, place.entry(), entry.payload());
+            entry = parts.reader.entry(location.entry());
+            if (entry != null && entry.payload().length > LARGE_ENTRY_BYTES) {
+                cacheFollowing(queue, id, location.entry(), entry.payload());
             }
         }
-        return entry == null || place == null
+        return entry == null || location == null
                 ? parts.compacted.body(queueUid, id)
-                : format.body(entry.payload(), place.slot());
+                : format.body(entry.payload(), location.slot());
     }
 
     /** Returns the body if its entry is cached and small, otherwise null. */
-    byte @Nullable [] bodyAtHand(long queueUid, long id) {
+    byte @Nullable [] cachedBody(long queueUid, long id) {
         QueueBodies queue = parts.messages.queue(queueUid);
-        RunList.Place place = queue == null ? null : queue.place(id);
-        Entry entry = place == null ? null : parts.reader.inMemory(place.entry());
-        return entry == null || place == null || entry.payload().length > SMALL
+        RunList.Location location = queue == null ? null : queue.locate(id);
+        Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
+        return entry == null || location == null || entry.payload().length > SMALL_ENTRY_BYTES
                 ? null
-                : format.body(entry.payload(), place.slot());
+                : format.body(entry.payload(), location.slot());
     }
 
-    private void keepNext(QueueBodies queue, long fromId, long entry, byte[] payload) {
-        long toId = fromId + MOST_AT_ONCE;
-        queue.copy(fromId, toId).forEach(fromId, toId, (firstId, count, at, slot) -> {
-            if (firstId == fromId && at == entry) {
-                ahead.keep(queue.uid, firstId, count, payload, slot, format);
+    private void cacheFollowing(QueueBodies queue, long fromId, long entry, byte[] payload) {
+        long toId = fromId + MAX_BATCH_MESSAGES;
+        queue.copy(fromId, toId).forEach(fromId, toId, (firstId, count, entryIndex, slot) -> {
+            if (firstId == fromId && entryIndex == entry) {
+                readAhead.put(queue.uid, firstId, count, payload, slot, format);
             }
         });
     }
@@ -71,18 +71,19 @@ final class BodyStore {
     private List<byte[]> bodies(QueueBodies queue, long fromId, long toId, long maxBytes) {
         List<byte[]> found = new ArrayList<>();
         long[] bytes = new long[1];
-        queue.copy(fromId, Math.min(toId, fromId + MOST_AT_ONCE)).forEach(fromId, toId, (firstId, count, at, slot) -> {
-            if (firstId != fromId + found.size() || bytes[0] >= maxBytes) {
-                return;
-            }
-            Entry entry = parts.reader.entry(at);
-            for (int i = 0; i < count && entry != null && bytes[0] < maxBytes; i++) {
-                byte[] body = format.body(entry.payload(), slot + i);
-                found.add(body);
-                bytes[0] += body.length;
-            }
-        });
-        while (bytes[0] < maxBytes && fromId + found.size() < toId && found.size() < MOST_AT_ONCE) {
+        queue.copy(fromId, Math.min(toId, fromId + MAX_BATCH_MESSAGES))
+                .forEach(fromId, toId, (firstId, count, entryIndex, slot) -> {
+                    if (firstId != fromId + found.size() || bytes[0] >= maxBytes) {
+                        return;
+                    }
+                    Entry entry = parts.reader.entry(entryIndex);
+                    for (int i = 0; i < count && entry != null && bytes[0] < maxBytes; i++) {
+                        byte[] body = format.body(entry.payload(), slot + i);
+                        found.add(body);
+                        bytes[0] += body.length;
+                    }
+                });
+        while (bytes[0] < maxBytes && fromId + found.size() < toId && found.size() < MAX_BATCH_MESSAGES) {
             byte[] body = body(queue.uid, fromId + found.size());
             if (body == null) {
                 break;
@@ -106,9 +107,9 @@ final class BodyStore {
         }
         List<byte[]> found = bodies(queue, wanted.firstId(), wanted.end(), CompactedFileWriter.RECORD_BYTES);
         long bytes = found.stream().mapToLong(body -> body.length).sum();
-        boolean whole =
-                bytes >= CompactedFileWriter.RECORD_BYTES || found.size() == Math.min(MOST_AT_ONCE, wanted.count());
-        return whole && !found.isEmpty()
+        boolean complete = bytes >= CompactedFileWriter.RECORD_BYTES
+                || found.size() == Math.min(MAX_BATCH_MESSAGES, wanted.count());
+        return complete && !found.isEmpty()
                 ? CompactedFileWriter.payload(wanted.queueUid(), wanted.firstId(), found)
                 : null;
     }

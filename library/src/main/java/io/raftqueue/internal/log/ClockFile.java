@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@value #NAME}, which holds one {@link ClockNote}. It is written at most a few times per second and fsynced
+ * The file {@value #NAME}, which holds one {@link ClockCheckpoint}. It is written at most a few times per second and fsynced
  * only on graceful shutdown or when the previous value would mislead, so after a power loss it may be a few seconds
  * stale. A missing or invalid file is not corruption: the downtime then counts as zero.
  *
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class ClockFile implements AutoCloseable {
     static final String NAME = "clock";
     private static final int MAGIC = 0x52514301;
-    private static final int CHECKSUM_AT = 29;
-    private static final int BYTES = CHECKSUM_AT + 4;
+    private static final int CHECKSUM_OFFSET = 29;
+    private static final int BYTES = CHECKSUM_OFFSET + 4;
 
     private final DiskFile file;
     private final Checksum checksum;
@@ -35,8 +35,8 @@ final class ClockFile implements AutoCloseable {
     }
 
     static ClockFile open(DiskDirectory disk, Checksum checksum) throws IOException {
-        boolean there = disk.list().contains(NAME);
-        ClockFile clock = new ClockFile(there ? disk.open(NAME) : disk.create(NAME), checksum);
+        boolean exists = disk.list().contains(NAME);
+        ClockFile clock = new ClockFile(exists ? disk.open(NAME) : disk.create(NAME), checksum);
         if (clock.file.size() < BYTES) {
             clock.file.writeFully(ByteBuffer.allocate(BYTES), 0); // so that later writes do not fail on a full disk
         }
@@ -44,27 +44,27 @@ final class ClockFile implements AutoCloseable {
     }
 
     @Nullable
-    ClockNote read() throws IOException {
+    ClockCheckpoint read() throws IOException {
         if (file.size() < BYTES) {
             return null;
         }
         ByteBuffer b = ByteBuffer.allocate(BYTES);
         file.readFully(b, 0);
-        boolean whole = b.getInt(0) == MAGIC && b.getInt(CHECKSUM_AT) == checksum.of(b.array(), 0, CHECKSUM_AT);
-        return whole ? new ClockNote(b.getLong(4), b.getLong(12), b.getLong(20), b.get(28) == 1) : null;
+        boolean valid = b.getInt(0) == MAGIC && b.getInt(CHECKSUM_OFFSET) == checksum.of(b.array(), 0, CHECKSUM_OFFSET);
+        return valid ? new ClockCheckpoint(b.getLong(4), b.getLong(12), b.getLong(20), b.get(28) == 1) : null;
     }
 
     /** Writes the checkpoint. On a full disk the previous one may remain, which is also valid. */
-    void write(ClockNote note) throws IOException {
+    void write(ClockCheckpoint checkpoint) throws IOException {
         ByteBuffer b = ByteBuffer.allocate(BYTES);
-        b.putInt(MAGIC).putLong(note.term()).putLong(note.time()).putLong(note.wallAhead());
-        b.put((byte) (note.shared() ? 1 : 0));
-        file.writeIfRoom(b.putInt(checksum.of(b.array(), 0, CHECKSUM_AT)).flip(), 0);
+        b.putInt(MAGIC).putLong(checkpoint.term()).putLong(checkpoint.time()).putLong(checkpoint.wallAhead());
+        b.put((byte) (checkpoint.shared() ? 1 : 0));
+        file.tryWrite(b.putInt(checksum.of(b.array(), 0, CHECKSUM_OFFSET)).flip(), 0);
     }
 
     /** Fsyncs the last checkpoint unless the disk is full. */
     void force() throws IOException {
-        file.forceIfRoom();
+        file.tryForce();
     }
 
     @Override

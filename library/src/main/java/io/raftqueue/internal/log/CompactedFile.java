@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * After the records there is a {@link SegmentSummary}, and its offset in the last 8 bytes.
  */
 final class CompactedFile {
-    static final int RECORD_HEAD = 20;
-    static final int FOOTER = 8;
-    private static final int LARGEST_SUMMARY = 256 << 20;
+    static final int RECORD_HEADER_BYTES = 20;
+    static final int FOOTER_BYTES = 8;
+    private static final int MAX_SUMMARY_BYTES = 256 << 20;
 
     final Segment segment;
     final long installedWith;
@@ -45,25 +45,25 @@ final class CompactedFile {
     static CompactedFile open(DiskDirectory disk, String name, long sequence, UUID incarnation, Checksum checksum)
             throws IOException {
         try (DiskFile file = disk.open(name)) {
-            SegmentHeader.Checked header =
+            SegmentHeader.Validated header =
                     SegmentHeader.check(SegmentHeader.Kind.COMPACTED, disk, file, incarnation, checksum);
             Segment segment = new Segment(disk, name, sequence, header.capacity());
             CompactedFile compacted = new CompactedFile(segment, header.installedWith(), checksum);
-            long summaryEnd = header.capacity() - FOOTER;
-            ByteBuffer footer = ByteBuffer.allocate(FOOTER);
+            long summaryEnd = header.capacity() - FOOTER_BYTES;
+            ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
             file.readFully(footer, summaryEnd);
             long start = footer.getLong(0);
-            if (start >= SegmentHeader.BYTES && start < summaryEnd && summaryEnd - start <= LARGEST_SUMMARY) {
+            if (start >= SegmentHeader.BYTES && start < summaryEnd && summaryEnd - start <= MAX_SUMMARY_BYTES) {
                 byte[] bytes = new byte[(int) (summaryEnd - start)];
                 file.readFully(ByteBuffer.wrap(bytes), start);
                 ByteBuffer in = SegmentSummary.decode(bytes, segment, new TermIndex(), new InternalIndex(), checksum);
                 if (in != null && compacted.readRuns(in)) {
                     segment.countMessages(compacted.messages - segment.messages());
-                    segment.summarized();
+                    segment.markSummarized();
                     return compacted;
                 }
             }
-            throw new DamagedLogException(disk, name, summaryEnd, "its summary cannot be read");
+            throw new CorruptLogException(disk, name, summaryEnd, "its summary cannot be read");
         }
     }
 
@@ -75,8 +75,8 @@ final class CompactedFile {
                 RunList list = new RunList();
                 runs.put(in.getLong(), list);
                 list.read(in, 0);
-                long most = segment.end() / Integer.BYTES - messages;
-                if (list.messages() < 0 || list.messages() > most) {
+                long maxMessages = segment.end() / Integer.BYTES - messages;
+                if (list.messages() < 0 || list.messages() > maxMessages) {
                     return false;
                 }
                 messages += list.messages();
@@ -91,7 +91,7 @@ final class CompactedFile {
         return runs;
     }
 
-    RunList.@Nullable Place place(long uid, long id) {
+    RunList.@Nullable Location locate(long uid, long id) {
         RunList list = runs.get(uid);
         return list == null ? null : list.find(id);
     }
@@ -102,11 +102,11 @@ final class CompactedFile {
      * @throws IllegalArgumentException if the lengths in the payload do not match its size
      */
     static int messagesIn(byte[] payload) {
-        if (payload.length < RECORD_HEAD) {
+        if (payload.length < RECORD_HEADER_BYTES) {
             throw new IllegalArgumentException("a record of " + payload.length + " bytes");
         }
-        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEAD);
-        int count = b.getInt(RECORD_HEAD - Integer.BYTES);
+        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEADER_BYTES);
+        int count = b.getInt(RECORD_HEADER_BYTES - Integer.BYTES);
         for (int i = 0; i < count; i++) {
             int length = b.getInt();
             if (length < 0 || length > b.remaining()) {
@@ -121,7 +121,7 @@ final class CompactedFile {
     }
 
     static List<byte[]> bodies(byte[] payload) {
-        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEAD);
+        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEADER_BYTES);
         List<byte[]> bodies = new ArrayList<>();
         while (b.hasRemaining()) {
             byte[] body = new byte[b.getInt()];
@@ -132,7 +132,7 @@ final class CompactedFile {
     }
 
     static byte[] bodyAt(byte[] payload, int slot) {
-        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEAD);
+        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEADER_BYTES);
         for (int i = 0; i < slot; i++) {
             int length = b.getInt();
             b.position(b.position() + length);
@@ -149,19 +149,20 @@ final class CompactedFile {
         }
         try {
             SegmentCursor cursor = LogReader.find(segment, ordinal, checksum, 0);
-            if (cursor.next() != SegmentCursor.Found.RECORD || cursor.entry().index() != ordinal) {
+            if (cursor.next() != SegmentCursor.ReadResult.RECORD
+                    || cursor.entry().index() != ordinal) {
                 throw gate.fail(
                         "reading a compacted body",
-                        new DamagedLogException(
+                        new CorruptLogException(
                                 path,
                                 segment.name,
                                 cursor.recordStart(),
-                                "compacted record " + ordinal + " should be there: " + cursor.why(),
+                                "compacted record " + ordinal + " should be there: " + cursor.failureReason(),
                                 null));
             }
             return cursor.entry().payload();
         } catch (IOException e) {
-            if (segment.isOver()) {
+            if (segment.isClosed()) {
                 return null; // as in LogReader
             }
             throw gate.fail("reading " + segment.name, e);

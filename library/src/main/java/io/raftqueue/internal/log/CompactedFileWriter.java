@@ -14,7 +14,7 @@ final class CompactedFileWriter implements AutoCloseable {
     /** Approximate limit for the size of a file, so that offsets stay small and space is freed in small steps. */
     static final long FILE_BYTES = 64L << 20;
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final String name;
     private final long sequence;
     private final long installedWith;
@@ -25,7 +25,7 @@ final class CompactedFileWriter implements AutoCloseable {
     private long messages;
     private boolean published;
 
-    CompactedFileWriter(LogParts parts, long sequence, long installedWith) throws IOException {
+    CompactedFileWriter(LogComponents parts, long sequence, long installedWith) throws IOException {
         this.parts = parts;
         this.sequence = sequence;
         this.installedWith = installedWith;
@@ -50,7 +50,7 @@ final class CompactedFileWriter implements AutoCloseable {
     }
 
     private static int sizeOf(List<byte[]> bodies) {
-        int size = CompactedFile.RECORD_HEAD;
+        int size = CompactedFile.RECORD_HEADER_BYTES;
         for (byte[] body : bodies) {
             size = Math.addExact(size, Integer.BYTES + body.length);
         }
@@ -71,12 +71,12 @@ final class CompactedFileWriter implements AutoCloseable {
         long ordinal = segment.isEmpty() ? 1 : segment.lastIndex() + 1;
         Entry record = new Entry(ordinal, 0, false, 0, payload);
         RecordFormat.writeHeader(header, record, 0, parts.checksum);
-        Preallocation.requireRoom(
-                parts.disk, RecordFormat.sizeOf(record) + Preallocation.margin(parts.options.segmentBytes()));
+        SegmentPreallocator.requireFreeSpace(
+                parts.disk, RecordFormat.sizeOf(record) + SegmentPreallocator.margin(parts.options.segmentBytes()));
         file.writeFully(ByteBuffer.wrap(header), segment.end());
         file.writeFully(ByteBuffer.wrap(payload), segment.end() + header.length);
         runs.computeIfAbsent(uid, u -> new RunList()).add(b.getLong(8), count, ordinal, 0);
-        segment.added(ordinal, RecordFormat.sizeOf(record));
+        segment.recordAppend(ordinal, RecordFormat.sizeOf(record));
         messages += count;
     }
 
@@ -90,7 +90,7 @@ final class CompactedFileWriter implements AutoCloseable {
 
     /** Completes, fsyncs and renames the file. The rename is durable after the next directory fsync. */
     String publish() throws IOException {
-        long summaryAt = segment.end();
+        long summaryOffset = segment.end();
         byte[] summary = SegmentSummary.encode(segment, new TermIndex(), new InternalIndex(), parts.checksum, out -> {
             out.putVarint(runs.size());
             runs.forEach((uid, list) -> {
@@ -98,10 +98,10 @@ final class CompactedFileWriter implements AutoCloseable {
                 list.write(out);
             });
         });
-        ByteBuffer end = ByteBuffer.allocate(summary.length + CompactedFile.FOOTER);
-        end.put(summary).putLong(summaryAt).flip();
-        file.writeFully(end, summaryAt);
-        long size = summaryAt + summary.length + CompactedFile.FOOTER;
+        ByteBuffer end = ByteBuffer.allocate(summary.length + CompactedFile.FOOTER_BYTES);
+        end.put(summary).putLong(summaryOffset).flip();
+        file.writeFully(end, summaryOffset);
+        long size = summaryOffset + summary.length + CompactedFile.FOOTER_BYTES;
         file.writeFully(
                 SegmentHeader.encode(
                         SegmentHeader.Kind.COMPACTED, sequence, size, installedWith, parts.incarnation, parts.checksum),

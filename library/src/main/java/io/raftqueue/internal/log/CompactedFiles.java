@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The compacted files, oldest first. If several contain a message, the newest wins. */
 final class CompactedFiles {
-    private static final long RECENT_BYTES = MemoryLimits.ofThisProcess().compactedReadCache();
+    private static final long MAX_CACHE_BYTES = MemoryLimits.ofThisProcess().compactedReadCache();
 
     private record Key(CompactedFile file, long ordinal) {}
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private volatile List<CompactedFile> files = List.of();
 
     @GuardedBy("recent")
@@ -27,7 +27,7 @@ final class CompactedFiles {
 
     private final AtomicLong nextSequence = new AtomicLong(1);
 
-    CompactedFiles(LogParts parts) {
+    CompactedFiles(LogComponents parts) {
         this.parts = parts;
     }
 
@@ -65,15 +65,15 @@ final class CompactedFiles {
     }
 
     synchronized void add(CompactedFile file) {
-        List<CompactedFile> more = new ArrayList<>(files);
-        more.add(file);
-        files = List.copyOf(more);
+        List<CompactedFile> updated = new ArrayList<>(files);
+        updated.add(file);
+        files = List.copyOf(updated);
     }
 
     synchronized void remove(CompactedFile file) throws IOException {
-        List<CompactedFile> fewer = new ArrayList<>(files);
-        fewer.remove(file);
-        files = List.copyOf(fewer);
+        List<CompactedFile> remaining = new ArrayList<>(files);
+        remaining.remove(file);
+        files = List.copyOf(remaining);
         file.segment.delete();
     }
 
@@ -86,18 +86,18 @@ final class CompactedFiles {
     }
 
     byte @Nullable [] body(long uid, long id) {
-        List<CompactedFile> now;
+        List<CompactedFile> current;
         do {
-            now = files;
-            for (int i = now.size() - 1; i >= 0; i--) {
-                CompactedFile file = now.get(i);
-                RunList.Place place = file.place(uid, id);
-                byte[] payload = place == null ? null : record(file, place.entry());
-                if (place != null && payload != null) {
-                    return CompactedFile.bodyAt(payload, place.slot());
+            current = files;
+            for (int i = current.size() - 1; i >= 0; i--) {
+                CompactedFile file = current.get(i);
+                RunList.Location location = file.locate(uid, id);
+                byte[] payload = location == null ? null : record(file, location.entry());
+                if (location != null && payload != null) {
+                    return CompactedFile.bodyAt(payload, location.slot());
                 }
             }
-        } while (now != files); // the bodies of a concurrently deleted file are in a newer one
+        } while (current != files); // the bodies of a concurrently deleted file are in a newer one
         return null;
     }
 
@@ -105,9 +105,9 @@ final class CompactedFiles {
     private byte @Nullable [] record(CompactedFile file, long ordinal) {
         Key key = new Key(file, ordinal);
         synchronized (recent) {
-            byte[] known = recent.get(key);
-            if (known != null) {
-                return known;
+            byte[] cached = recent.get(key);
+            if (cached != null) {
+                return cached;
             }
         }
         byte[] payload = file.read(ordinal, parts.gate, parts.disk.path());
@@ -115,7 +115,7 @@ final class CompactedFiles {
             synchronized (recent) {
                 recentBytes += recent.put(key, payload) == null ? payload.length : 0;
                 var oldest = recent.values().iterator();
-                while (recentBytes > RECENT_BYTES && oldest.hasNext()) {
+                while (recentBytes > MAX_CACHE_BYTES && oldest.hasNext()) {
                     recentBytes -= oldest.next().length;
                     oldest.remove();
                 }

@@ -11,33 +11,33 @@ import org.jspecify.annotations.Nullable;
 /** Copies the live messages of old files into a new one, so that the old files can be deleted. */
 final class Compaction implements AutoCloseable {
     /** The byte limit of one compaction, because other work waits for the same thread. */
-    private static final long MOST_BYTES = 8 << 20;
+    private static final long MAX_BYTES = 8 << 20;
 
     /** Messages with consecutive ids in one record of a compacted file. */
-    private record Piece(CompactedFile file, long firstId, int count, long ordinal, int slot) {}
+    private record Chunk(CompactedFile file, long firstId, int count, long ordinal, int slot) {}
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private @Nullable CompactedFileWriter writer;
-    private long copied;
-    private long looked;
+    private long copiedBytes;
+    private long skippedBytes;
 
-    Compaction(LogParts parts) {
+    Compaction(LogComponents parts) {
         this.parts = parts;
     }
 
     boolean isFull() {
-        return copied + looked >= MOST_BYTES;
+        return copiedBytes + skippedBytes >= MAX_BYTES;
     }
 
     /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
-    boolean copy(Segment segment, long most) throws IOException {
-        Records records = new Records(most);
+    boolean copy(Segment segment, long maxBytes) throws IOException {
+        Records records = new Records(maxBytes);
         for (QueueBodies queue : parts.messages.queues()) {
             RunList readable = queue.readableWithin(segment.firstIndex(), segment.lastIndex());
             records.begin(queue.uid);
             readable.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
-                Entry found = records.enough ? null : parts.reader.entry(entry);
-                for (int i = 0; i < count && found != null && !records.enough; i++) {
+                Entry found = records.overLimit ? null : parts.reader.entry(entry);
+                for (int i = 0; i < count && found != null && !records.overLimit; i++) {
                     records.add(firstId + i, parts.bodies.format.body(found.payload(), slot + i));
                 }
             });
@@ -47,49 +47,49 @@ final class Compaction implements AutoCloseable {
     }
 
     /** Like {@link #copy(Segment, long)} for compacted files, ordered by queue and id. */
-    boolean copy(List<CompactedFile> files, long most) throws IOException {
-        Records records = new Records(most);
+    boolean copy(List<CompactedFile> files, long maxBytes) throws IOException {
+        Records records = new Records(maxBytes);
         TreeSet<Long> uids = new TreeSet<>();
         files.forEach(file -> uids.addAll(file.runs().keySet()));
         for (long uid : uids) {
             QueueBodies queue = parts.messages.queue(uid);
             if (queue != null) {
                 records.begin(uid);
-                copy(queue, pieces(files, uid), records);
+                copy(queue, chunks(files, uid), records);
                 records.end();
             }
         }
         return write(records);
     }
 
-    private static List<Piece> pieces(List<CompactedFile> files, long uid) {
-        List<Piece> pieces = new ArrayList<>();
+    private static List<Chunk> chunks(List<CompactedFile> files, long uid) {
+        List<Chunk> chunks = new ArrayList<>();
         for (CompactedFile file : files) {
             RunList runs = file.runs().get(uid);
             if (runs != null) {
                 runs.forEach(
                         0,
                         Long.MAX_VALUE,
-                        (firstId, count, ordinal, slot) -> pieces.add(new Piece(file, firstId, count, ordinal, slot)));
+                        (firstId, count, ordinal, slot) -> chunks.add(new Chunk(file, firstId, count, ordinal, slot)));
             }
         }
-        pieces.sort(Comparator.comparingLong(Piece::firstId));
-        return pieces;
+        chunks.sort(Comparator.comparingLong(Chunk::firstId));
+        return chunks;
     }
 
-    private void copy(QueueBodies queue, List<Piece> pieces, Records records) {
+    private void copy(QueueBodies queue, List<Chunk> chunks, Records records) {
         long next = 0; // a crash may have left a message in two files
-        for (Piece piece : pieces) {
-            if (records.enough
-                    || !queue.isReadableWithin(Math.max(next, piece.firstId()), piece.firstId() + piece.count())) {
+        for (Chunk chunk : chunks) {
+            if (records.overLimit
+                    || !queue.isReadableWithin(Math.max(next, chunk.firstId()), chunk.firstId() + chunk.count())) {
                 continue;
             }
-            byte[] payload = piece.file().read(piece.ordinal(), parts.gate, parts.disk.path());
+            byte[] payload = chunk.file().read(chunk.ordinal(), parts.gate, parts.disk.path());
             List<byte[]> bodies = payload == null ? List.of() : CompactedFile.bodies(payload);
-            for (int i = 0; i < piece.count() && payload != null; i++) {
-                long id = piece.firstId() + i;
+            for (int i = 0; i < chunk.count() && payload != null; i++) {
+                long id = chunk.firstId() + i;
                 if (id >= next && queue.isReadable(id)) {
-                    records.add(id, bodies.get(piece.slot() + i));
+                    records.add(id, bodies.get(chunk.slot() + i));
                     next = id + 1;
                 }
             }
@@ -97,8 +97,8 @@ final class Compaction implements AutoCloseable {
     }
 
     private boolean write(Records records) throws IOException {
-        if (records.enough) {
-            looked += records.allBytes;
+        if (records.overLimit) {
+            skippedBytes += records.totalBytes;
             return false;
         }
         for (byte[] payload : records.payloads) {
@@ -112,7 +112,7 @@ final class Compaction implements AutoCloseable {
                 writer = open;
             }
             open.add(payload);
-            copied += payload.length;
+            copiedBytes += payload.length;
         }
         return true;
     }
@@ -137,17 +137,17 @@ final class Compaction implements AutoCloseable {
 
     /** Collects single messages into records of consecutive ids. */
     private static final class Records {
-        private final long most;
+        private final long maxBytes;
         private final List<byte[]> payloads = new ArrayList<>();
         private final List<byte[]> bodies = new ArrayList<>();
         private long uid;
         private long firstId;
         private long recordBytes;
-        private long allBytes;
-        private boolean enough;
+        private long totalBytes;
+        private boolean overLimit;
 
-        Records(long most) {
-            this.most = most;
+        Records(long maxBytes) {
+            this.maxBytes = maxBytes;
         }
 
         void begin(long queueUid) {
@@ -164,8 +164,8 @@ final class Compaction implements AutoCloseable {
             }
             bodies.add(body);
             recordBytes += body.length + Integer.BYTES;
-            allBytes += body.length + Integer.BYTES;
-            enough |= allBytes > most;
+            totalBytes += body.length + Integer.BYTES;
+            overLimit |= totalBytes > maxBytes;
         }
 
         void end() {

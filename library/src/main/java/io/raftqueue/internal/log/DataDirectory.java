@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * FORMAT                      "raftqueue-data 1"; 2 since {@link #beginGeneration}, which release 0.1 would overlook
  * node.id                     {@link IdentityFile}: name, incarnation, epoch, cluster
  * raft-state                  {@link TermAndVote}: term, vote
- * durable                     {@link DurableMark}: the durable watermark of the log
+ * durable                     {@link DurableWatermark}: the durable watermark of the log
  * clock                       {@link ClockFile}: the cluster time, for a full cluster outage
  * log-000000000001.seg        {@link SegmentHeader}, {@link RecordFormat}: the entries
  * log-000000000001.idx        {@link SegmentSummary} of a full segment
@@ -38,9 +38,9 @@ public final class DataDirectory implements AutoCloseable {
     static final int FORMAT = 2;
     private static final String FORMAT_PREFIX = "raftqueue-data ";
     private static final Pattern FORMAT_LINE = Pattern.compile(FORMAT_PREFIX + "[0-9]{1,6}");
-    private static final int LONGEST_FORMAT_LINE = 64;
-    private static final Set<String> OURS =
-            Set.of(FORMAT_FILE, IdentityFile.NAME, TermAndVote.NAME, Reserve.NAME, RestoredFile.NAME);
+    private static final int MAX_FORMAT_LINE_LENGTH = 64;
+    private static final Set<String> NODE_FILES =
+            Set.of(FORMAT_FILE, IdentityFile.NAME, TermAndVote.NAME, DiskReserve.NAME, RestoredFile.NAME);
 
     private final DiskDirectory disk;
     private final IdentityFile identity;
@@ -66,7 +66,7 @@ public final class DataDirectory implements AutoCloseable {
      * @param uuids random ids, for the incarnation of a new directory and the next epoch of an old one
      * @throws DirectoryInUseException if another process uses it
      * @throws WrongDirectoryException if it belongs to another node or has a newer format
-     * @throws DamagedLogException if its identity cannot be read
+     * @throws CorruptLogException if its identity cannot be read
      */
     public static DataDirectory open(DiskDirectory disk, String nodeName, Supplier<UUID> uuids) {
         boolean opened = false;
@@ -76,7 +76,7 @@ public final class DataDirectory implements AutoCloseable {
             if (holder != null) {
                 throw new DirectoryInUseException(disk.path(), holder);
             }
-            IdentityFile identity = Reserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids));
+            IdentityFile identity = DiskReserve.useAtStart(disk, () -> openLocked(disk, nodeName, uuids));
             opened = true;
             return new DataDirectory(disk, identity);
         } catch (IOException e) {
@@ -112,15 +112,15 @@ public final class DataDirectory implements AutoCloseable {
     static void checkUnused(DiskDirectory disk, List<String> names) {
         for (String name : names) {
             if (SegmentHeader.sequenceOf(name) >= 0 || name.equals(TermAndVote.NAME)) {
-                throw new DamagedLogException(disk, IdentityFile.NAME, -1, "it is missing, though there is " + name);
+                throw new CorruptLogException(disk, IdentityFile.NAME, -1, "it is missing, though there is " + name);
             }
         }
     }
 
     /** Throws if the node belongs to a cluster, but its term and vote are missing. */
-    static void checkPromises(DiskDirectory disk, NodeIdentity identity) throws IOException {
+    static void checkTermAndVoteExist(DiskDirectory disk, NodeIdentity identity) throws IOException {
         if (identity.clusterId() != null && !disk.list().contains(TermAndVote.NAME)) {
-            throw new DamagedLogException(
+            throw new CorruptLogException(
                     disk,
                     TermAndVote.NAME,
                     -1,
@@ -137,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
             return false;
         }
         String stem = name.substring(0, name.length() - TEMPORARY.length());
-        return OURS.contains(stem)
+        return NODE_FILES.contains(stem)
                 || SegmentHeader.sequenceOf(stem) >= 0
                 || SegmentHeader.sequenceOf(SegmentHeader.Kind.LOG, stem, SegmentSummary.SUFFIX) >= 0
                 || SegmentHeader.sequenceOf(SegmentHeader.Kind.COMPACTED, stem, ".seg") >= 0
@@ -156,14 +156,14 @@ public final class DataDirectory implements AutoCloseable {
     static void checkFormat(DiskDirectory disk, List<String> names) throws IOException {
         if (!names.contains(FORMAT_FILE)) {
             if (names.contains(IdentityFile.NAME)) {
-                throw new DamagedLogException(
+                throw new CorruptLogException(
                         disk, FORMAT_FILE, -1, "it is missing, though there is " + IdentityFile.NAME);
             }
             return;
         }
         String line;
         try (DiskFile file = disk.open(FORMAT_FILE)) {
-            ByteBuffer b = ByteBuffer.allocate((int) Math.min(LONGEST_FORMAT_LINE, file.size()));
+            ByteBuffer b = ByteBuffer.allocate((int) Math.min(MAX_FORMAT_LINE_LENGTH, file.size()));
             file.readFully(b, 0);
             line = new String(b.array(), StandardCharsets.US_ASCII).strip();
         }
@@ -173,7 +173,7 @@ public final class DataDirectory implements AutoCloseable {
                     + ", this release reads up to " + FORMAT + ": start the release that wrote it, or a newer one");
         }
         if (format < 1) {
-            throw new DamagedLogException(disk, FORMAT_FILE, 0, "it names no format");
+            throw new CorruptLogException(disk, FORMAT_FILE, 0, "it names no format");
         }
     }
 
@@ -187,14 +187,14 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Durably records the cluster that this node joined. Throws if the directory belongs to another cluster. */
     public void adoptCluster(UUID clusterId) {
-        @Nullable UUID noted = identity.identity().clusterId();
-        if (clusterId.equals(noted) && !identity.identity().begins()) {
+        @Nullable UUID storedClusterId = identity.identity().clusterId();
+        if (clusterId.equals(storedClusterId) && !identity.identity().bootstrapPending()) {
             return;
         }
-        if (noted != null && !clusterId.equals(noted)) {
-            throw new WrongDirectoryException(
-                    "data directory " + disk.path() + " belongs to cluster " + noted + " and cannot enter cluster "
-                            + clusterId + ": give this node an empty directory to join that one");
+        if (storedClusterId != null && !clusterId.equals(storedClusterId)) {
+            throw new WrongDirectoryException("data directory " + disk.path() + " belongs to cluster " + storedClusterId
+                    + " and cannot enter cluster " + clusterId
+                    + ": give this node an empty directory to join that one");
         }
         try {
             identity.adoptCluster(clusterId, false);
@@ -223,7 +223,7 @@ public final class DataDirectory implements AutoCloseable {
             // An older release would resume in the old cluster and drop the new one.
             writeFormat(disk, FORMAT);
             // Skip past lost ids first. After a crash here, ids jump ahead in the old cluster, which is harmless.
-            RestoredFile.make(disk);
+            RestoredFile.create(disk);
             identity.adoptCluster(clusterId, true);
         } catch (IOException e) {
             throw new LogFailedException(
@@ -238,7 +238,7 @@ public final class DataDirectory implements AutoCloseable {
      */
     public SegmentedLog openLog(LogOptions options, BodyReader bodies, Executor background) {
         try {
-            checkPromises(disk, identity());
+            checkTermAndVoteExist(disk, identity());
         } catch (IOException e) {
             throw new LogFailedException("cannot list " + disk.path() + ": " + e, e);
         }

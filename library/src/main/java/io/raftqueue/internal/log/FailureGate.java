@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** Records the log's first failure. From then on {@link #check} throws, so that lost data is never acknowledged. */
 final class FailureGate {
     private final String path;
-    private final boolean goesOn;
+    private final boolean nonFatal;
     private volatile @Nullable Throwable cause;
     /** The failure as reported to operators: operation, path and remedy. */
     private volatile @Nullable LogException report;
@@ -21,9 +21,9 @@ final class FailureGate {
     /**
      * @param nonFatal whether a failure affects only the failing call, because this log acknowledges nothing
      */
-    FailureGate(String path, boolean goesOn) {
+    FailureGate(String path, boolean nonFatal) {
         this.path = path;
-        this.goesOn = goesOn;
+        this.nonFatal = nonFatal;
     }
 
     @Nullable
@@ -33,9 +33,9 @@ final class FailureGate {
 
     void listener(Consumer<Throwable> newListener) {
         listener = newListener;
-        Throwable already = report;
-        if (already != null) {
-            newListener.accept(already);
+        Throwable failure = report;
+        if (failure != null) {
+            newListener.accept(failure);
         }
     }
 
@@ -52,37 +52,37 @@ final class FailureGate {
         if (closed) {
             throw new LogFailedException("the log in " + path + " is closed", null);
         }
-        Throwable already = cause;
-        if (already != null) {
-            throw new LogFailedException("the log in " + path + " has failed before: " + already.getMessage(), already);
+        Throwable failure = cause;
+        if (failure != null) {
+            throw new LogFailedException("the log in " + path + " has failed before: " + failure.getMessage(), failure);
         }
     }
 
     /** Records a failure and returns the exception for the caller to throw. */
-    LogException fail(String doing, Throwable failure) {
+    LogException fail(String operation, Throwable failure) {
         if (closed) {
-            return new LogFailedException("the log in " + path + " was closed while " + doing, failure);
+            return new LogFailedException("the log in " + path + " was closed while " + operation, failure);
         }
-        LogException described = failure instanceof DamagedLogException damaged
+        LogException described = failure instanceof CorruptLogException damaged
                 ? damaged
                 : new LogFailedException(
-                        doing + " in " + path + " failed: " + failure
+                        operation + " in " + path + " failed: " + failure
                                 + ". Unacknowledged writes may be lost, and the log accepts no more writes."
                                 + " Check the disk, then restart the node",
                         failure);
-        if (goesOn) {
+        if (nonFatal) {
             return described;
         }
-        Consumer<Throwable> told = null;
+        Consumer<Throwable> toNotify = null;
         synchronized (this) {
             if (cause == null) {
                 cause = failure;
                 report = described;
-                told = listener;
+                toNotify = listener;
             }
         }
-        if (told != null) {
-            told.accept(described);
+        if (toNotify != null) {
+            toNotify.accept(described);
         }
         return described;
     }

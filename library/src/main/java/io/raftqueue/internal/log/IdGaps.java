@@ -20,17 +20,17 @@ final class IdGaps {
         }
     }
 
-    void found(RunList runs) {
-        List<Gap> left = new ArrayList<>();
+    void markFound(RunList runs) {
+        List<Gap> remaining = new ArrayList<>();
         for (Gap gap : gaps) {
             long[] next = {gap.from};
             runs.forEach(gap.from, gap.to, (firstId, count, entry, slot) -> {
-                add(left, next[0], firstId);
+                add(remaining, next[0], firstId);
                 next[0] = firstId + count;
             });
-            add(left, next[0], gap.to);
+            add(remaining, next[0], gap.to);
         }
-        gaps = left;
+        gaps = remaining;
     }
 
     /** Returns the ids in {@code from <= id < to} that were found, in order. */

@@ -23,9 +23,9 @@ import java.util.UUID;
 final class IdentityFile implements AutoCloseable {
     static final String NAME = "node.id";
     static final int MAGIC = 0x52514901;
-    private static final byte BEGINS = 2;
-    private static final int LONGEST_NAME = 1024;
-    private static final int LARGEST_STEP = 1 << 20;
+    private static final byte BOOTSTRAP_PENDING = 2;
+    private static final int MAX_NAME_BYTES = 1024;
+    private static final int MAX_EPOCH_STEP = 1 << 20;
 
     private final SlotFile file;
     private volatile NodeIdentity identity;
@@ -36,8 +36,8 @@ final class IdentityFile implements AutoCloseable {
     }
 
     static IdentityFile create(DiskDirectory disk, String name, UUID incarnation) throws IOException {
-        if (name.getBytes(StandardCharsets.UTF_8).length > LONGEST_NAME) {
-            throw new IllegalArgumentException("the node's name is longer than " + LONGEST_NAME + " bytes");
+        if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
+            throw new IllegalArgumentException("the node's name is longer than " + MAX_NAME_BYTES + " bytes");
         }
         NodeIdentity identity = new NodeIdentity(name, incarnation, 1, null, false);
         return new IdentityFile(SlotFile.create(disk, NAME, MAGIC, Checksum.UNSALTED, encode(identity)), identity);
@@ -64,9 +64,10 @@ final class IdentityFile implements AutoCloseable {
                         + ", whatever its host is called now; a new node needs a directory of its own");
             }
             IdentityFile identity = new IdentityFile(file, found);
-            long epoch = found.epoch() + 1 + Math.floorMod(random.hashCode(), LARGEST_STEP);
-            String own = found.name().isEmpty() ? name : found.name();
-            identity.write(new NodeIdentity(own, found.incarnation(), epoch, found.clusterId(), found.begins()));
+            long epoch = found.epoch() + 1 + Math.floorMod(random.hashCode(), MAX_EPOCH_STEP);
+            String nodeName = found.name().isEmpty() ? name : found.name();
+            identity.write(new NodeIdentity(
+                    nodeName, found.incarnation(), epoch, found.clusterId(), found.bootstrapPending()));
             opened = true;
             return identity;
         } finally {
@@ -91,7 +92,7 @@ final class IdentityFile implements AutoCloseable {
                 .putLong(identity.incarnation().getMostSignificantBits())
                 .putLong(identity.incarnation().getLeastSignificantBits())
                 .putLong(identity.epoch())
-                .put(cluster == null ? 0 : identity.begins() ? BEGINS : 1)
+                .put(cluster == null ? 0 : identity.bootstrapPending() ? BOOTSTRAP_PENDING : 1)
                 .putLong(written.getMostSignificantBits())
                 .putLong(written.getLeastSignificantBits())
                 .putShort((short) name.length)
@@ -104,7 +105,7 @@ final class IdentityFile implements AutoCloseable {
             ByteBuffer b = ByteBuffer.wrap(content);
             UUID incarnation = new UUID(b.getLong(), b.getLong());
             long epoch = b.getLong();
-            byte known = b.get();
+            byte clusterState = b.get();
             UUID cluster = new UUID(b.getLong(), b.getLong());
             byte[] name = new byte[b.getShort() & 0xFFFF];
             b.get(name);
@@ -112,10 +113,10 @@ final class IdentityFile implements AutoCloseable {
                     new String(name, StandardCharsets.UTF_8),
                     incarnation,
                     epoch,
-                    known == 0 ? null : cluster,
-                    known == BEGINS);
+                    clusterState == 0 ? null : cluster,
+                    clusterState == BOOTSTRAP_PENDING);
         } catch (BufferUnderflowException e) {
-            throw new DamagedLogException(disk.path(), NAME, 0, "its record is too short", e);
+            throw new CorruptLogException(disk.path(), NAME, 0, "its record is too short", e);
         }
     }
 
@@ -123,9 +124,9 @@ final class IdentityFile implements AutoCloseable {
         return identity;
     }
 
-    void adoptCluster(UUID clusterId, boolean begins) throws IOException {
-        NodeIdentity now = identity;
-        write(new NodeIdentity(now.name(), now.incarnation(), now.epoch(), clusterId, begins));
+    void adoptCluster(UUID clusterId, boolean bootstrapPending) throws IOException {
+        NodeIdentity current = identity;
+        write(new NodeIdentity(current.name(), current.incarnation(), current.epoch(), clusterId, bootstrapPending));
     }
 
     private void write(NodeIdentity next) throws IOException {

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncomingSnapshot implements AutoCloseable {
     /** The maximum number of bytes buffered while the disk is full. */
-    private static final int MOST_PENDING = 4 << 20;
+    private static final int MAX_PENDING_BYTES = 4 << 20;
     /**
      * The maximum number of bytes copied from the local log per chunk. The sender must read as many to find the next
      * offset.
      */
-    private static final long OWN_AT_ONCE = 32 << 20;
+    private static final long MAX_LOCAL_COPY_BYTES = 32 << 20;
 
-    private final LogParts parts;
-    private final Runnable beforeOldIsGone;
-    private final Consumer<StoredSnapshot> installed;
+    private final LogComponents parts;
+    private final Runnable beforeDiscardingOld;
+    private final Consumer<StoredSnapshot> onInstalled;
 
     @GuardedBy("this")
     private final List<String> written = new ArrayList<>();
@@ -42,7 +42,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     private long offset;
 
     @GuardedBy("this")
-    private boolean begun;
+    private boolean started;
 
     @GuardedBy("this")
     private long messages;
@@ -54,7 +54,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     private int range;
 
     @GuardedBy("this")
-    private long ofRange;
+    private long receivedInRange;
 
     @GuardedBy("this")
     private @Nullable TransferredSnapshot snapshot;
@@ -69,15 +69,15 @@ public final class IncomingSnapshot implements AutoCloseable {
     private boolean closed;
 
     @GuardedBy("this")
-    private boolean lackedRoom;
+    private boolean diskWasFull;
     /** Whether a local message differs from the received one. If so, the local log is no longer used as a source. */
     @GuardedBy("this")
-    private boolean differs;
+    private boolean localLogDiffers;
 
-    IncomingSnapshot(LogParts parts, Runnable beforeOldIsGone, Consumer<StoredSnapshot> installed) {
+    IncomingSnapshot(LogComponents parts, Runnable beforeDiscardingOld, Consumer<StoredSnapshot> onInstalled) {
         this.parts = parts;
-        this.beforeOldIsGone = beforeOldIsGone;
-        this.installed = installed;
+        this.beforeDiscardingOld = beforeDiscardingOld;
+        this.onInstalled = onInstalled;
     }
 
     /** Returns the offset from which the sender must continue. */
@@ -90,59 +90,59 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     /** Appends a chunk if it starts at {@link #offset()}. Returns the next expected offset. */
-    public synchronized long write(long at, byte[] piece) {
+    public synchronized long write(long position, byte[] chunk) {
         parts.gate.check();
-        if (lackedRoom && !closed) {
-            lackedRoom = false;
-            takeFrames();
+        if (diskWasFull && !closed) {
+            diskWasFull = false;
+            processFrames();
         }
-        if (closed || at != offset || complete || (lackedRoom && pending.length > MOST_PENDING)) {
+        if (closed || position != offset || complete || (diskWasFull && pending.length > MAX_PENDING_BYTES)) {
             return offset;
         }
-        byte[] joined = Arrays.copyOf(pending, pending.length + piece.length);
-        System.arraycopy(piece, 0, joined, pending.length, piece.length);
+        byte[] joined = Arrays.copyOf(pending, pending.length + chunk.length);
+        System.arraycopy(chunk, 0, joined, pending.length, chunk.length);
         pending = joined;
-        offset += piece.length;
-        takeFrames();
+        offset += chunk.length;
+        processFrames();
         return offset;
     }
 
     @GuardedBy("this")
-    private void takeFrames() {
+    private void processFrames() {
         int used = 0;
         try {
-            if (!begun && pending.length >= TransferFormat.MAGIC_BYTES) {
+            if (!started && pending.length >= TransferFormat.MAGIC_BYTES) {
                 if (ByteBuffer.wrap(pending).getLong() != TransferFormat.MAGIC) {
                     restart();
                     return;
                 }
-                begun = true;
+                started = true;
                 used = TransferFormat.MAGIC_BYTES;
             }
-            while (begun && !complete && pending.length - used >= TransferFormat.FRAME_HEAD) {
+            while (started && !complete && pending.length - used >= TransferFormat.FRAME_HEADER_BYTES) {
                 int length = ByteBuffer.wrap(pending).getInt(used + 1);
-                int whole = TransferFormat.FRAME_HEAD + length + TransferFormat.FRAME_TAIL;
-                if (length < 0 || length > TransferFormat.LARGEST_FRAME) {
+                int frameBytes = TransferFormat.FRAME_HEADER_BYTES + length + TransferFormat.FRAME_TRAILER_BYTES;
+                if (length < 0 || length > TransferFormat.MAX_FRAME_BYTES) {
                     restart();
                     return;
                 }
-                if (pending.length - used < whole) {
+                if (pending.length - used < frameBytes) {
                     break;
                 }
-                if (!take(pending[used], used, length)) {
+                if (!processFrame(pending[used], used, length)) {
                     restart();
                     return;
                 }
-                used += whole;
+                used += frameBytes;
             }
             pending = Arrays.copyOfRange(pending, used, pending.length);
             used = 0;
-            takeOwn();
-        } catch (DiskFullException noRoom) {
-            lackedRoom = true; // the frame stays buffered and is written with the next chunk
+            copyFromLocalLog();
+        } catch (DiskFullException diskFull) {
+            diskWasFull = true; // the frame stays buffered and is written with the next chunk
         } catch (IOException e) {
             throw parts.gate.fail("receiving a snapshot", e);
-        } catch (IllegalArgumentException | BufferUnderflowException nonsense) {
+        } catch (IllegalArgumentException | BufferUnderflowException malformed) {
             restart();
             return;
         }
@@ -150,12 +150,12 @@ public final class IncomingSnapshot implements AutoCloseable {
     }
 
     @GuardedBy("this")
-    private boolean take(byte type, int at, int length) throws IOException {
-        int end = at + TransferFormat.FRAME_HEAD + length;
-        if (ByteBuffer.wrap(pending).getInt(end) != Checksum.UNSALTED.of(pending, at, end - at)) {
+    private boolean processFrame(byte type, int position, int length) throws IOException {
+        int end = position + TransferFormat.FRAME_HEADER_BYTES + length;
+        if (ByteBuffer.wrap(pending).getInt(end) != Checksum.UNSALTED.of(pending, position, end - position)) {
             return false;
         }
-        byte[] payload = Arrays.copyOfRange(pending, at + TransferFormat.FRAME_HEAD, end);
+        byte[] payload = Arrays.copyOfRange(pending, position + TransferFormat.FRAME_HEADER_BYTES, end);
         TransferredSnapshot known = snapshot;
         if (type == TransferFormat.SNAPSHOT && known == null) {
             TransferredSnapshot first = TransferFormat.snapshot(payload);
@@ -199,34 +199,37 @@ public final class IncomingSnapshot implements AutoCloseable {
         writer = open;
         open.add(payload);
         messages += count;
-        ofRange += count;
+        receivedInRange += count;
         return true;
     }
 
     /** Copies the next frames from the local log for as long as it has all their messages. */
     @GuardedBy("this")
-    private void takeOwn() throws IOException {
+    private void copyFromLocalLog() throws IOException {
         TransferredSnapshot known = snapshot;
-        for (long taken = 0; known != null && !complete && !differs && taken < OWN_AT_ONCE; ) {
-            MessageRange now = current();
-            byte[] payload = now == null
+        for (long copiedBytes = 0;
+                known != null && !complete && !localLogDiffers && copiedBytes < MAX_LOCAL_COPY_BYTES; ) {
+            MessageRange nextRange = current();
+            byte[] payload = nextRange == null
                     ? null
-                    : parts.bodies.record(
-                            new MessageRange(now.queueUid(), now.firstId() + ofRange, now.count() - ofRange));
+                    : parts.bodies.record(new MessageRange(
+                            nextRange.queueUid(),
+                            nextRange.firstId() + receivedInRange,
+                            nextRange.count() - receivedInRange));
             if (payload == null) {
                 return;
             }
             byte[] frame = TransferFormat.frame(TransferFormat.MESSAGES, payload);
-            differs = frame.length < pending.length
+            localLogDiffers = frame.length < pending.length
                     || !Arrays.equals(pending, 0, pending.length, frame, 0, pending.length);
-            if (!differs) {
+            if (!localLogDiffers) {
                 if (!add(known, payload, CompactedFile.messagesIn(payload))) {
                     restart();
                     return;
                 }
                 offset += frame.length - pending.length;
                 pending = new byte[0];
-                taken += frame.length;
+                copiedBytes += frame.length;
             }
         }
     }
@@ -234,9 +237,9 @@ public final class IncomingSnapshot implements AutoCloseable {
     /** Returns the range of the next message, or null after the last one. */
     @GuardedBy("this")
     private @Nullable MessageRange current() {
-        if (range < ranges.size() && ofRange == ranges.get(range).count()) {
+        if (range < ranges.size() && receivedInRange == ranges.get(range).count()) {
             range++;
-            ofRange = 0;
+            receivedInRange = 0;
         }
         return range == ranges.size() ? null : ranges.get(range);
     }
@@ -244,14 +247,14 @@ public final class IncomingSnapshot implements AutoCloseable {
     /** Whether the record has the next messages, without a gap. A gap would be noticed only after a restart. */
     @GuardedBy("this")
     private boolean isNext(byte[] payload, int count) {
-        MessageRange now = current();
-        if (now == null) {
+        MessageRange nextRange = current();
+        if (nextRange == null) {
             return false;
         }
         ByteBuffer b = ByteBuffer.wrap(payload);
-        return b.getLong(0) == now.queueUid()
-                && b.getLong(8) == now.firstId() + ofRange
-                && count <= now.count() - ofRange;
+        return b.getLong(0) == nextRange.queueUid()
+                && b.getLong(8) == nextRange.firstId() + receivedInRange
+                && count <= nextRange.count() - receivedInRange;
     }
 
     @GuardedBy("this")
@@ -263,14 +266,14 @@ public final class IncomingSnapshot implements AutoCloseable {
     @GuardedBy("this")
     private void restart() {
         discard();
-        differs |= offset > 0; // the messages copied from the local log may have been wrong
+        localLogDiffers |= offset > 0; // the messages copied from the local log may have been wrong
         pending = new byte[0];
         offset = 0;
-        begun = false;
+        started = false;
         messages = 0;
         ranges = List.of();
         range = 0;
-        ofRange = 0;
+        receivedInRange = 0;
         snapshot = null;
         complete = false;
     }
@@ -282,18 +285,18 @@ public final class IncomingSnapshot implements AutoCloseable {
      * @return the snapshot to load into the state, or null if the log already holds all of it
      */
     public synchronized @Nullable StoredSnapshot install() {
-        TransferredSnapshot arrived = snapshot;
-        if (!complete || arrived == null || closed) {
+        TransferredSnapshot received = snapshot;
+        if (!complete || received == null || closed) {
             throw new IllegalStateException("the snapshot has not arrived completely: " + offset + " bytes are here");
         }
         parts.snapshots.publishing.lock();
         parts.writer.files.lock();
         try {
             parts.gate.check();
-            StoredSnapshot stored = arrived.file().snapshot();
+            StoredSnapshot stored = received.file().snapshot();
             boolean known =
                     stored.index() <= parts.snapshots.newest().snapshot().index();
-            if (known || parts.holds(stored.index(), stored.term())) {
+            if (known || parts.contains(stored.index(), stored.term())) {
                 close();
                 return null;
             }
@@ -302,9 +305,9 @@ public final class IncomingSnapshot implements AutoCloseable {
                 written.add(writer.publish());
                 writer = null;
             }
-            parts.install(arrived, written, beforeOldIsGone);
+            parts.install(received, written, beforeDiscardingOld);
             closed = true;
-            installed.accept(stored);
+            onInstalled.accept(stored);
             return stored;
         } catch (DiskFullException e) {
             throw new NoSpaceException(

@@ -23,17 +23,17 @@ final class InternalIndex {
         indexes.tailSet(index).clear();
     }
 
-    synchronized void forgetBefore(long index) {
+    synchronized void removeBefore(long index) {
         indexes.headSet(index).clear();
     }
 
     void write(WireWriter out, long first, long last) {
         List<Long> found = within(first, last);
         out.putVarint(found.size());
-        long before = first;
+        long previous = first;
         for (long index : found) {
-            out.putVarint(index - before);
-            before = index;
+            out.putVarint(index - previous);
+            previous = index;
         }
     }
 

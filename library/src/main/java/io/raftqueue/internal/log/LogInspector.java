@@ -46,27 +46,27 @@ public final class LogInspector {
      * @param intact whether a node can start from this directory, and all records are intact
      * @param lines a human-readable description of the content and any corruption
      */
-    public record Report(boolean whole, List<String> lines) {
+    public record Report(boolean intact, List<String> lines) {
         public Report {
             lines = List.copyOf(lines);
         }
     }
 
     private interface Inspection {
-        void of(LogParts parts) throws IOException;
+        void of(LogComponents parts) throws IOException;
     }
 
     /** Performs a dry run of recovery and also reads every record. */
     public Report verify() {
         List<String> lines = new ArrayList<>();
-        boolean whole = inspect(lines::add, parts -> {
+        boolean intact = inspect(lines::add, parts -> {
             long[] records = new long[1];
             for (Segment segment : segments(parts)) {
                 read(segment, parts, record -> records[0]++);
             }
             lines.add("whole: " + records[0] + " records read");
         });
-        return new Report(whole, lines);
+        return new Report(intact, lines);
     }
 
     /** Prints one line per record. At the first corruption, prints a line about it and returns false. */
@@ -82,7 +82,7 @@ public final class LogInspector {
     /** Opens the log as startup does. Returns whether it is free of corruption. */
     private boolean inspect(Consumer<String> out, Inspection inspection) {
         try {
-            if (tellsOwner(out)) {
+            if (reportIfLocked(out)) {
                 return false;
             }
             NodeIdentity identity = identity(disk);
@@ -94,8 +94,8 @@ public final class LogInspector {
                     + identity.epoch() + ", "
                     + (identity.clusterId() == null ? "in no cluster" : "cluster " + identity.clusterId()));
             LogOptions options = LogOptions.defaults().withTailCacheBytes(0);
-            LogParts parts =
-                    new LogParts(disk, identity.incarnation(), options, (payload, slot) -> payload, task -> {});
+            LogComponents parts =
+                    new LogComponents(disk, identity.incarnation(), options, (payload, slot) -> payload, task -> {});
             try {
                 describe(parts, out);
                 inspection.of(parts);
@@ -104,7 +104,7 @@ public final class LogInspector {
             }
             return true;
         } catch (LogException | IOException e) {
-            if (!startedMeanwhile(out)) {
+            if (!reportIfLockedQuietly(out)) {
                 out.accept("DAMAGED: " + e.getMessage());
             }
             return false;
@@ -112,7 +112,7 @@ public final class LogInspector {
     }
 
     /** Prints the owner and returns true if a node is using the directory. */
-    private boolean tellsOwner(Consumer<String> out) throws IOException {
+    private boolean reportIfLocked(Consumer<String> out) throws IOException {
         String owner = disk.lockedBy();
         if (owner != null) {
             out.accept("IN USE: " + disk.path() + " is in use by " + owner
@@ -121,9 +121,9 @@ public final class LogInspector {
         return owner != null;
     }
 
-    private boolean startedMeanwhile(Consumer<String> out) {
+    private boolean reportIfLockedQuietly(Consumer<String> out) {
         try {
-            return tellsOwner(out);
+            return reportIfLocked(out);
         } catch (IOException unknown) {
             return false;
         }
@@ -135,7 +135,7 @@ public final class LogInspector {
         DataDirectory.checkFormat(disk, names);
         if (names.contains(IdentityFile.NAME)) {
             NodeIdentity identity = IdentityFile.read(disk);
-            DataDirectory.checkPromises(disk, identity);
+            DataDirectory.checkTermAndVoteExist(disk, identity);
             return identity;
         }
         if (!names.contains(DataDirectory.FORMAT_FILE)) {
@@ -145,10 +145,10 @@ public final class LogInspector {
         return null;
     }
 
-    private static void describe(LogParts parts, Consumer<String> out) {
+    private static void describe(LogComponents parts, Consumer<String> out) {
         out.accept("term " + parts.state.term() + ", "
                 + (parts.state.vote() == null ? "no vote" : "voted for " + parts.state.vote()));
-        SnapshotFile snapshot = parts.snapshots.whole();
+        SnapshotFile snapshot = parts.snapshots.newestWithState();
         out.accept(
                 snapshot.snapshot().index() == 0
                         ? "no snapshot"
@@ -164,27 +164,28 @@ public final class LogInspector {
                 first == 0
                         ? "no entries after " + parts.writer.written()
                         : "entries " + first + " to " + parts.writer.written());
-        if (parts.cutOff != null) {
-            out.accept("torn: " + parts.cutOff);
+        if (parts.discardedTail != null) {
+            out.accept("torn: " + parts.discardedTail);
         }
     }
 
-    private static List<Segment> segments(LogParts parts) {
+    private static List<Segment> segments(LogComponents parts) {
         List<Segment> all = new ArrayList<>(List.of(parts.segments.all()));
         parts.compacted.all().forEach(file -> all.add(file.segment));
         return all;
     }
 
-    private void read(Segment segment, LogParts parts, Consumer<SegmentCursor> each) throws IOException {
+    private void read(Segment segment, LogComponents parts, Consumer<SegmentCursor> action) throws IOException {
         DiskFile file = segment.file();
         SegmentCursor cursor = new SegmentCursor(
                 file, SegmentHeader.BYTES, Math.min(segment.capacity, file.size()), parts.checksum, 1 << 20);
         for (long i = segment.firstIndex(); !segment.isEmpty() && i <= segment.lastIndex(); i++) {
-            if (cursor.next() != SegmentCursor.Found.RECORD || cursor.entry().index() != i) {
-                throw new DamagedLogException(
-                        disk, segment.name, cursor.recordStart(), "record " + i + ": " + cursor.why());
+            if (cursor.next() != SegmentCursor.ReadResult.RECORD
+                    || cursor.entry().index() != i) {
+                throw new CorruptLogException(
+                        disk, segment.name, cursor.recordStart(), "record " + i + ": " + cursor.failureReason());
             }
-            each.accept(cursor);
+            action.accept(cursor);
         }
     }
 

@@ -19,12 +19,12 @@ public record LogOptions(
         long watermarkBytes,
         double watermarkShare,
         boolean fsync) {
-    private static final int SMALLEST_SEGMENT = 4096;
+    private static final int MIN_SEGMENT_BYTES = 4096;
 
     public LogOptions {
-        if (segmentBytes < SMALLEST_SEGMENT) {
+        if (segmentBytes < MIN_SEGMENT_BYTES) {
             throw new IllegalArgumentException(
-                    "segmentBytes is " + segmentBytes + ", must be at least " + SMALLEST_SEGMENT);
+                    "segmentBytes is " + segmentBytes + ", must be at least " + MIN_SEGMENT_BYTES);
         }
         if (tailCacheBytes < 0
                 || retainedBytes < 0

@@ -20,11 +20,11 @@ final class LogReader {
 
     private static final long READ_CACHE_BYTES = MemoryLimits.ofThisProcess().logReadCache();
 
-    private final LogParts parts;
+    private final LogComponents parts;
     /** The number of adjacent entries that share a lock stripe, so that only one thread reads them from disk. */
-    private static final int NEIGHBOURS = 256;
+    private static final int ENTRIES_PER_STRIPE = 256;
 
-    private final List<Object> neighbourhoods =
+    private final List<Object> lockStripes =
             Stream.generate(Object::new).limit(16).toList();
 
     @GuardedBy("recent")
@@ -37,9 +37,9 @@ final class LogReader {
     private long lastMissed;
 
     @GuardedBy("recent")
-    private long forgotten;
+    private long cacheGeneration;
 
-    LogReader(LogParts parts) {
+    LogReader(LogComponents parts) {
         this.parts = parts;
     }
 
@@ -65,7 +65,7 @@ final class LogReader {
      * all.
      */
     private @Nullable Entry readOnce(long index) {
-        synchronized (neighbourhoods.get((int) (index / NEIGHBOURS % neighbourhoods.size()))) {
+        synchronized (lockStripes.get((int) (index / ENTRIES_PER_STRIPE % lockStripes.size()))) {
             Entry cached = inMemory(index);
             return cached != null ? cached : readAhead(index);
         }
@@ -75,7 +75,7 @@ final class LogReader {
         boolean sequential;
         long generation;
         synchronized (recent) {
-            generation = forgotten;
+            generation = cacheGeneration;
             sequential = index > lastMissed && index - lastMissed <= 4096;
             lastMissed = index;
         }
@@ -83,13 +83,13 @@ final class LogReader {
         if (read.isEmpty()) {
             return null;
         }
-        remember(read, generation);
+        addToCache(read, generation);
         return read.get(0);
     }
 
-    private void remember(List<Entry> read, long generation) {
+    private void addToCache(List<Entry> read, long generation) {
         synchronized (recent) {
-            if (generation != forgotten) {
+            if (generation != cacheGeneration) {
                 return; // the log was truncated since, and these entries may be gone
             }
             for (int i = read.size() - 1; i >= 0; i--) {
@@ -107,9 +107,9 @@ final class LogReader {
         }
     }
 
-    void forget() {
+    void invalidateCache() {
         synchronized (recent) {
-            forgotten++;
+            cacheGeneration++;
             recent.clear();
             recentBytes = 0;
             lastMissed = 0;
@@ -142,7 +142,7 @@ final class LogReader {
 
     /** Reads consecutive entries of one segment from disk, at least the first. Empty if that is not stored. */
     private List<Entry> read(long from, long to, long maxBytes) {
-        Segment segment = parts.segments.holding(from);
+        Segment segment = parts.segments.containing(from);
         if (segment == null || !segment.acquire()) {
             return List.of();
         }
@@ -152,19 +152,19 @@ final class LogReader {
             List<Entry> result = new ArrayList<>();
             long bytes = 0;
             for (long i = from; i <= last && (result.isEmpty() || bytes < maxBytes); i++) {
-                if (cursor.next() != SegmentCursor.Found.RECORD
+                if (cursor.next() != SegmentCursor.ReadResult.RECORD
                         || cursor.entry().index() != i) {
-                    if (!result.isEmpty() || parts.segments.holding(i) != segment) {
+                    if (!result.isEmpty() || parts.segments.containing(i) != segment) {
                         return result; // it may have been truncated concurrently; if not, reading it directly will fail
                     }
-                    throw damaged(segment, cursor, i);
+                    throw corruption(segment, cursor, i);
                 }
                 result.add(cursor.entry());
                 bytes += cursor.recordBytes();
             }
             return result;
         } catch (IOException e) {
-            if (segment.isOver()) {
+            if (segment.isClosed()) {
                 return List.of(); // an interrupt closed the file, and a deleted one cannot be opened again
             }
             throw parts.gate.fail("reading entry " + from + " from " + segment.name, e);
@@ -173,20 +173,21 @@ final class LogReader {
         }
     }
 
-    private LogException damaged(Segment segment, SegmentCursor cursor, long index) {
+    private LogException corruption(Segment segment, SegmentCursor cursor, long index) {
         return parts.gate.fail(
                 "reading entry " + index,
-                new DamagedLogException(
+                new CorruptLogException(
                         parts.disk,
                         segment.name,
                         cursor.recordStart(),
                         "entry " + index + " should be there, but "
-                                + (cursor.why().isEmpty() ? "is not" : cursor.why())));
+                                + (cursor.failureReason().isEmpty() ? "is not" : cursor.failureReason())));
     }
 
     static SegmentCursor find(Segment segment, long index, Checksum checksum) throws IOException {
         SegmentCursor cursor = find(segment, index, checksum, POINT_BUFFER);
-        if (cursor.nextHeader() != SegmentCursor.Found.RECORD || cursor.header().index() != index) {
+        if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
+                || cursor.header().index() != index) {
             throw new IOException(segment.name + " has no entry " + index + " at " + cursor.recordStart());
         }
         return cursor;
@@ -195,11 +196,11 @@ final class LogReader {
     /** Returns a cursor at the entry, found from the nearest indexed record before it. */
     static SegmentCursor find(Segment segment, long index, Checksum checksum, int bufferBytes) throws IOException {
         long first = segment.firstIndex();
-        long point = segment.points.before((int) (index - first));
+        long point = segment.sparseIndex.floor((int) (index - first));
         SegmentCursor cursor =
                 new SegmentCursor(segment.file(), point & 0xFFFFFFFFL, segment.capacity, checksum, bufferBytes);
         for (long i = first + (point >>> 32); i < index; i++) {
-            if (cursor.nextHeader() != SegmentCursor.Found.RECORD
+            if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
                     || cursor.header().index() != i) {
                 break; // reading the entry itself will report the corruption
             }

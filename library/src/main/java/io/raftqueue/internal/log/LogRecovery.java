@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
  * <li>an invalid record before a later non-empty segment is corruption, because a segment is fsynced before the next
  *     one is written;
  * <li>an invalid record is corruption if a later, intact record shows that it was durable;
- * <li>a log that ends before the {@link DurableMark} or before the snapshot's index is corrupt;
+ * <li>a log that ends before the {@link DurableWatermark} or before the snapshot's index is corrupt;
  * <li>any other invalid record is a torn write and is overwritten with zeros.
  * </ul>
  */
 final class LogRecovery {
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final long snapshotIndex;
     private final long snapshotTerm;
     private final long firstSegment;
-    private final long marked;
-    private final RecoveredLog read;
+    private final long durableWatermark;
+    private final RecoveredLog recovered;
 
     private final Set<String> names = new TreeSet<>();
     private long highestSequence;
-    private @Nullable String cutOff;
+    private @Nullable String discardedTail;
     /** The segment being read, not yet added to the recovered log. */
     private @Nullable Segment reading;
 
@@ -39,29 +39,29 @@ final class LogRecovery {
      * @param snapshot the newest snapshot
      * @param read receives the segments and entries
      */
-    LogRecovery(LogParts parts, SnapshotFile snapshot, RecoveredLog read) throws IOException {
+    LogRecovery(LogComponents parts, SnapshotFile snapshot, RecoveredLog read) throws IOException {
         this.parts = parts;
         this.snapshotIndex = snapshot.snapshot().index();
         this.snapshotTerm = snapshot.snapshot().term();
         this.firstSegment = snapshot.firstSegment();
-        this.marked = parts.mark.read(parts.state.generation());
-        this.read = read;
+        this.durableWatermark = parts.watermark.read(parts.state.generation());
+        this.recovered = read;
     }
 
     void run() throws IOException {
         names.addAll(parts.disk.list());
         try {
             readAll(findSegments());
-            checkWhole();
-        } catch (DamagedLogException broken) {
-            parts.found(broken);
+            checkComplete();
+        } catch (CorruptLogException invalid) {
+            parts.reportCorruption(invalid);
             Segment last = reading;
-            if (last != null && !last.isEmpty() && last.lastIndex() == read.last()) {
-                read.keep(last); // salvages the records before the corruption
+            if (last != null && !last.isEmpty() && last.lastIndex() == recovered.last()) {
+                recovered.add(last); // salvages the records before the corruption
             }
         }
-        if (read.segments.all().length > 0) {
-            secureEnd(read.segments.active());
+        if (recovered.segments.all().length > 0) {
+            makeTailDurable(recovered.segments.active());
         }
     }
 
@@ -70,33 +70,33 @@ final class LogRecovery {
         for (int i = 0; i < found.size(); i++) {
             Segment segment = found.get(i);
             reading = segment;
-            if (read.takeSummary(segment, names)) {
-                read.keep(segment);
+            if (recovered.loadSummary(segment, names)) {
+                recovered.add(segment);
                 reading = null;
                 continue;
             }
-            SegmentCursor end = read.scan(segment, parts.state.cutFrom());
-            if (atPendingCut()) {
-                finishCut(segment, end.recordStart(), found.subList(i + 1, found.size()));
+            SegmentCursor end = recovered.scan(segment, parts.state.truncatingFrom());
+            if (atPendingTruncation()) {
+                finishTruncation(segment, end.recordStart(), found.subList(i + 1, found.size()));
                 reading = null;
                 break;
             }
-            boolean usedBehind = anyUsed(found.subList(i + 1, found.size()));
-            if (!isClean(segment, end.recordStart())) {
-                checkNeverAcknowledged(segment, end, usedBehind);
+            boolean laterSegmentsUsed = anyUsed(found.subList(i + 1, found.size()));
+            if (!isZeroed(segment, end.recordStart())) {
+                checkNeverAcknowledged(segment, end, laterSegmentsUsed);
                 // If the fsync of the zeros fails, the next start finds them in the page cache, but must write them
                 // again.
-                parts.state.beginCut(read.last() + 1);
+                parts.state.beginTruncation(recovered.last() + 1);
                 segment.zero(end.recordStart(), segment.capacity);
-                parts.state.endCut();
-                cutOff = segment.name + " at offset " + end.recordStart() + ", behind entry " + read.last()
+                parts.state.endTruncation();
+                discardedTail = segment.name + " at offset " + end.recordStart() + ", behind entry " + recovered.last()
                         + "; it was never acknowledged, and a start cuts it off";
             }
-            if (segment.isEmpty() && usedBehind) {
+            if (segment.isEmpty() && laterSegmentsUsed) {
                 segment.delete();
                 removed = true;
             } else {
-                read.keep(segment);
+                recovered.add(segment);
             }
             reading = null;
         }
@@ -109,11 +109,11 @@ final class LogRecovery {
      * Rewrites and fsyncs the newest entries, because they count as durable from now on. They may exist only in the
      * page cache: after a failed fsync, the next one succeeds without writing them.
      */
-    private void secureEnd(Segment last) throws IOException {
-        long next = Math.max(last.firstIndex(), Math.max(marked, snapshotIndex) + 1);
+    private void makeTailDurable(Segment last) throws IOException {
+        long next = Math.max(last.firstIndex(), Math.max(durableWatermark, snapshotIndex) + 1);
         boolean suspect = next <= last.lastIndex();
-        last.writeAgain(suspect ? LogReader.find(last, next, parts.checksum).recordStart() : last.end());
-        parts.mark.write(parts.state.generation(), read.last());
+        last.rewrite(suspect ? LogReader.find(last, next, parts.checksum).recordStart() : last.end());
+        parts.watermark.write(parts.state.generation(), recovered.last());
     }
 
     private List<Segment> findSegments() throws IOException {
@@ -138,77 +138,79 @@ final class LogRecovery {
         return found;
     }
 
-    private boolean atPendingCut() {
-        return parts.state.cutFrom() > 0 && read.last() + 1 >= parts.state.cutFrom();
+    private boolean atPendingTruncation() {
+        return parts.state.truncatingFrom() > 0 && recovered.last() + 1 >= parts.state.truncatingFrom();
     }
 
-    private void finishCut(Segment segment, long offset, List<Segment> behind) throws IOException {
-        cutOff = segment.name + " at offset " + offset + ", behind entry " + read.last()
+    private void finishTruncation(Segment segment, long offset, List<Segment> laterSegments) throws IOException {
+        discardedTail = segment.name + " at offset " + offset + ", behind entry " + recovered.last()
                 + "; the node was cutting the log there, and a start finishes that";
         segment.zero(offset, segment.capacity);
-        for (Segment later : behind) {
+        for (Segment later : laterSegments) {
             later.delete();
         }
         parts.disk.sync();
-        read.keep(segment);
+        recovered.add(segment);
     }
 
-    private boolean anyUsed(List<Segment> behind) throws IOException {
-        for (Segment segment : behind) {
-            if (!isClean(segment, SegmentHeader.BYTES)) {
+    private boolean anyUsed(List<Segment> laterSegments) throws IOException {
+        for (Segment segment : laterSegments) {
+            if (!isZeroed(segment, SegmentHeader.BYTES)) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean isClean(Segment segment, long from) throws IOException {
+    private boolean isZeroed(Segment segment, long from) throws IOException {
         return new TailScan(segment.file(), parts.checksum).allZero(from, segment.capacity);
     }
 
     /** Throws unless the invalid tail was never acknowledged. */
-    private void checkNeverAcknowledged(Segment segment, SegmentCursor end, boolean usedBehind) throws IOException {
-        long broken = read.last() + 1;
-        String what = "entry " + broken + " is broken ("
-                + (end.why().isEmpty() ? "zeros where it should begin" : end.why()) + ")";
-        if (usedBehind) {
-            throw damaged(segment, end.recordStart(), what + ", and later segments are in use");
+    private void checkNeverAcknowledged(Segment segment, SegmentCursor end, boolean laterSegmentsUsed)
+            throws IOException {
+        long invalid = recovered.last() + 1;
+        String reason = "entry " + invalid + " is broken ("
+                + (end.failureReason().isEmpty() ? "zeros where it should begin" : end.failureReason()) + ")";
+        if (laterSegmentsUsed) {
+            throw corruption(segment, end.recordStart(), reason + ", and later segments are in use");
         }
-        if (broken <= snapshotIndex) {
-            throw damaged(
-                    segment, end.recordStart(), what + ", and the snapshot covers entries up to " + snapshotIndex);
+        if (invalid <= snapshotIndex) {
+            throw corruption(
+                    segment, end.recordStart(), reason + ", and the snapshot covers entries up to " + snapshotIndex);
         }
-        if (broken <= marked) {
-            throw damaged(segment, end.recordStart(), what + ", and entries up to " + marked + " were on disk");
+        if (invalid <= durableWatermark) {
+            throw corruption(
+                    segment, end.recordStart(), reason + ", and entries up to " + durableWatermark + " were on disk");
         }
         long witness = new TailScan(segment.file(), parts.checksum)
-                .recordThatKnewDurable(broken, end.recordStart(), segment.capacity);
+                .findProofOfDurability(invalid, end.recordStart(), segment.capacity);
         if (witness >= 0) {
-            throw damaged(
+            throw corruption(
                     segment,
                     end.recordStart(),
-                    what + ", and a whole record at " + witness + " was written after it was on disk");
+                    reason + ", and a whole record at " + witness + " was written after it was on disk");
         }
     }
 
-    private void checkWhole() throws IOException {
-        if (parts.state.cutFrom() > 0) {
-            parts.state.endCut();
+    private void checkComplete() throws IOException {
+        if (parts.state.truncatingFrom() > 0) {
+            parts.state.endTruncation();
         }
-        long end = read.last();
-        if (end < snapshotIndex || end < marked) {
-            throw new DamagedLogException(
+        long end = recovered.last();
+        if (end < snapshotIndex || end < durableWatermark) {
+            throw new CorruptLogException(
                     parts.disk,
-                    read.segments.all().length == 0 ? "log" : read.segments.active().name,
-                    read.segments.all().length == 0
+                    recovered.segments.all().length == 0 ? "log" : recovered.segments.active().name,
+                    recovered.segments.all().length == 0
                             ? -1
-                            : read.segments.active().end(),
-                    "the log ends with entry " + end + ", but entries up to " + Math.max(snapshotIndex, marked)
-                            + " were on disk");
+                            : recovered.segments.active().end(),
+                    "the log ends with entry " + end + ", but entries up to "
+                            + Math.max(snapshotIndex, durableWatermark) + " were on disk");
         }
-        long highestTerm = Math.max(read.lastTerm(), snapshotTerm);
+        long highestTerm = Math.max(recovered.lastTerm(), snapshotTerm);
         if (highestTerm > parts.state.term()) {
-            throw new DamagedLogException(
+            throw new CorruptLogException(
                     parts.disk,
                     TermAndVote.NAME,
                     -1,
@@ -216,14 +218,14 @@ final class LogRecovery {
         }
     }
 
-    private DamagedLogException damaged(Segment segment, long offset, String what) {
-        return new DamagedLogException(parts.disk, segment.name, offset, what);
+    private CorruptLogException corruption(Segment segment, long offset, String reason) {
+        return new CorruptLogException(parts.disk, segment.name, offset, reason);
     }
 
     /** Returns a description of where and why the log's tail was discarded, or null if the log was intact. */
     @Nullable
-    String cutOff() {
-        return cutOff;
+    String discardedTail() {
+        return discardedTail;
     }
 
     long highestSequence() {

@@ -31,10 +31,9 @@ final class LogWriter {
     private static final int BUFFER = 1 << 20;
     private static final int FORCING_BUFFER = 256 << 10;
     /** The number of buffered bytes at which appends block on the disk. */
-    private static final long MOST_UNWRITTEN_BYTES =
-            MemoryLimits.ofThisProcess().unwrittenLog();
+    private static final long MAX_UNWRITTEN_BYTES = MemoryLimits.ofThisProcess().unwrittenLog();
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final RecordOutput appending;
     /** Writes buffered entries. The appending thread may write concurrently. */
     @GuardedBy("files")
@@ -44,12 +43,12 @@ final class LogWriter {
 
     private final UnforcedEntries unforced;
     /** The error that left the last sync incomplete, or null if it completed. */
-    private volatile @Nullable DiskFullException noRoom;
+    private volatile @Nullable DiskFullException diskFullError;
 
     private volatile long written;
     private volatile long durable;
 
-    LogWriter(LogParts parts, long last) {
+    LogWriter(LogComponents parts, long last) {
         this.parts = parts;
         this.written = last;
         this.durable = last;
@@ -68,11 +67,11 @@ final class LogWriter {
     }
 
     /** Whether earlier entries are waiting for disk space, in which case appends are rejected. */
-    boolean lacksRoom() {
-        return noRoom != null;
+    boolean isDiskFull() {
+        return diskFullError != null;
     }
 
-    private NoSpaceException refusal(long index, DiskFullException full) {
+    private NoSpaceException noSpace(long index, DiskFullException full) {
         return new NoSpaceException(
                 "not enough disk space in " + parts.disk.path() + " (" + full.getMessage() + "): entry " + index
                         + " was not written. The log resumes when space is available",
@@ -80,42 +79,43 @@ final class LogWriter {
     }
 
     void append(List<Entry> entries) {
-        DiskFullException full = noRoom;
+        DiskFullException full = diskFullError;
         if (full != null) {
-            throw refusal(entries.get(0).index(), full);
+            throw noSpace(entries.get(0).index(), full);
         }
         Segment active = parts.segments.active();
         long bytes = 0;
         for (Entry entry : entries) {
             bytes += RecordFormat.sizeOf(entry);
         }
-        if (active.isEmpty() && bytes > active.room()) {
+        if (active.isEmpty() && bytes > active.remaining()) {
             sync(); // this segment may be skipped, so everything before it must be durable
         }
-        Map<Segment, List<Entry>> places = bytes <= active.room() ? Map.of(active, entries) : places(entries);
+        Map<Segment, List<Entry>> assignments =
+                bytes <= active.remaining() ? Map.of(active, entries) : assignSegments(entries);
         try {
-            for (Map.Entry<Segment, List<Entry>> place : places.entrySet()) {
-                append(place.getKey(), place.getValue());
+            for (Map.Entry<Segment, List<Entry>> assignment : assignments.entrySet()) {
+                append(assignment.getKey(), assignment.getValue());
             }
         } catch (IOException e) {
             throw parts.gate.fail(
                     "appending entry " + entries.get(0).index() + " to " + parts.segments.active().name, e);
         }
-        parts.preallocation.prepareAhead();
+        parts.preallocation.preallocateAsync();
     }
 
     private void append(Segment segment, List<Entry> entries) throws IOException {
         if (segment != parts.segments.active()) {
-            begin(segment);
+            rollTo(segment);
         }
         UnforcedEntries.Run run = new UnforcedEntries.Run(segment, segment.end(), List.copyOf(entries));
-        long since = unforced.add(run);
-        if (since >= 0) {
-            unforced.wrote(run, since, write(run));
+        long failureCount = unforced.add(run);
+        if (failureCount >= 0) {
+            unforced.onWriteAttempt(run, failureCount, write(run));
         }
         for (Entry entry : entries) {
             parts.tail.add(entry); // first, because it may be only in this cache
-            segment.added(entry.index(), RecordFormat.sizeOf(entry));
+            segment.recordAppend(entry.index(), RecordFormat.sizeOf(entry));
         }
         written = entries.get(entries.size() - 1).index();
     }
@@ -123,7 +123,7 @@ final class LogWriter {
     /** Writes a run. Returns false if the disk is full, in which case the write may be partial. */
     private boolean write(UnforcedEntries.Run run) throws IOException {
         try {
-            appending.write(run.segment().file(), run.at(), run.entries(), durable);
+            appending.write(run.segment().file(), run.offset(), run.entries(), durable);
             return true;
         } catch (DiskFullException full) {
             return false;
@@ -131,46 +131,46 @@ final class LogWriter {
     }
 
     /** Assigns entries to segments, and takes all new segments before anything is written. */
-    private Map<Segment, List<Entry>> places(List<Entry> entries) {
-        Map<Segment, List<Entry>> places = new LinkedHashMap<>();
+    private Map<Segment, List<Entry>> assignSegments(List<Entry> entries) {
+        Map<Segment, List<Entry>> assignments = new LinkedHashMap<>();
         Deque<Segment> taken = new ArrayDeque<>();
         Segment segment = parts.segments.active();
-        long room = segment.room();
+        long remaining = segment.remaining();
         for (Entry entry : entries) {
             long size = RecordFormat.sizeOf(entry);
-            if (size > room) {
+            if (size > remaining) {
                 segment = takeSegment(entry, size, taken);
                 taken.add(segment);
-                room = segment.room();
+                remaining = segment.remaining();
             }
-            room -= size;
-            places.computeIfAbsent(segment, first -> new ArrayList<>()).add(entry);
+            remaining -= size;
+            assignments.computeIfAbsent(segment, first -> new ArrayList<>()).add(entry);
         }
-        return places;
+        return assignments;
     }
 
     private Segment takeSegment(Entry entry, long size, Deque<Segment> takenBefore) {
         try {
             return parts.preallocation.take(size);
         } catch (DiskFullException e) {
-            giveBack(takenBefore);
-            throw refusal(entry.index(), e);
+            releaseSegments(takenBefore);
+            throw noSpace(entry.index(), e);
         } catch (IOException e) {
             throw parts.gate.fail("creating the segment for entry " + entry.index(), e);
         }
     }
 
-    private void giveBack(Deque<Segment> taken) {
+    private void releaseSegments(Deque<Segment> taken) {
         try {
             while (!taken.isEmpty()) {
-                parts.preallocation.giveBack(taken.removeLast());
+                parts.preallocation.release(taken.removeLast());
             }
         } catch (IOException e) {
             throw parts.gate.fail("releasing unused segments", e);
         }
     }
 
-    private void begin(Segment next) throws IOException {
+    private void rollTo(Segment next) throws IOException {
         Segment full = parts.segments.active();
         parts.segments.add(next);
         if (full.isEmpty()) { // the first record was larger than this segment
@@ -182,7 +182,7 @@ final class LogWriter {
             } finally {
                 files.unlock();
             }
-        } else if (unforced.waitingBytes() >= MOST_UNWRITTEN_BYTES) {
+        } else if (unforced.bufferedBytes() >= MAX_UNWRITTEN_BYTES) {
             trySync();
         }
     }
@@ -197,7 +197,7 @@ final class LogWriter {
             throw new NoSpaceException(
                     "not enough disk space in " + parts.disk.path() + " for entries " + (durable + 1) + " to "
                             + written,
-                    noRoom);
+                    diskFullError);
         }
     }
 
@@ -225,18 +225,18 @@ final class LogWriter {
         try {
             forceEach();
         } catch (DiskFullException full) {
-            if (!giveUpReserve(full)) {
-                noRoom = full;
+            if (!releaseReserve(full)) {
+                diskFullError = full;
                 throw full;
             }
             forceAll();
         }
-        noRoom = null;
+        diskFullError = null;
     }
 
-    private boolean giveUpReserve(DiskFullException full) throws IOException {
+    private boolean releaseReserve(DiskFullException full) throws IOException {
         try {
-            return parts.reserve.giveUp(full);
+            return parts.reserve.release(full);
         } catch (DiskFullException again) { // the directory fsync failed: the reserve is deleted, or will be
             return false;
         }
@@ -244,11 +244,11 @@ final class LogWriter {
 
     @GuardedBy("files")
     private void forceEach() throws IOException {
-        Segment segment = unforced.inFile();
+        Segment segment = unforced.writeSegment();
         // A segment with a successor is full, so it needs no further fsync.
         for (Segment next = parts.segments.after(segment); next != null; next = parts.segments.after(segment)) {
             force(segment);
-            writeWaiting(next);
+            writeBuffered(next);
             segment = next;
         }
         force(segment);
@@ -260,27 +260,27 @@ final class LogWriter {
         if (durable >= target) {
             return;
         }
-        writeWaiting(segment); // entries buffered while the disk was full
+        writeBuffered(segment); // entries buffered while the disk was full
         if (parts.options.fsync()) {
             try {
                 segment.file().force();
             } catch (DiskFullException full) {
-                unforced.forceFailed();
+                unforced.onForceFailed();
                 throw full;
             }
         }
         // If another thread failed concurrently, the data of this fsync may be lost too.
         parts.gate.check();
-        parts.mark.write(parts.state.generation(), target);
+        parts.watermark.write(parts.state.generation(), target);
         durable = target;
-        unforced.forced(target);
+        unforced.markDurable(target);
     }
 
     @GuardedBy("files")
-    private void writeWaiting(Segment next) throws IOException {
+    private void writeBuffered(Segment next) throws IOException {
         for (UnforcedEntries.Run run = unforced.next(next); run != null; run = unforced.next(next)) {
-            forcing.write(next.file(), run.at(), run.entries(), durable);
-            unforced.written();
+            forcing.write(next.file(), run.offset(), run.entries(), durable);
+            unforced.markWritten();
         }
     }
 
@@ -288,8 +288,8 @@ final class LogWriter {
     void storeCommitted() throws IOException {
         files.lock();
         try {
-            if (parts.mark.knowsMore(durable)) {
-                parts.mark.write(parts.state.generation(), durable);
+            if (parts.watermark.hasNewerCommit(durable)) {
+                parts.watermark.write(parts.state.generation(), durable);
             }
         } finally {
             files.unlock();
@@ -300,7 +300,7 @@ final class LogWriter {
      * Returns the full segments up to this committed entry. Waits for a truncation, which can make one of them the
      * last.
      */
-    List<Segment> fullUntil(long committed) {
+    List<Segment> fullSegmentsUpTo(long committed) {
         files.lock();
         try {
             Segment[] all = parts.segments.all();
@@ -319,12 +319,12 @@ final class LogWriter {
         try {
             forceAll(); // so that all remaining entries are durable and none is buffered
             long offset = offsetOf(index);
-            parts.reserve.useFor(() -> parts.state.beginCut(index));
-            cut(index, offset);
-            parts.reserve.useFor(parts.state::endCut);
+            parts.reserve.useFor(() -> parts.state.beginTruncation(index));
+            truncateFiles(index, offset);
+            parts.reserve.useFor(parts.state::endTruncation);
             written = index - 1;
             durable = Math.min(durable, index - 1);
-            parts.mark.write(parts.state.generation(), durable);
+            parts.watermark.write(parts.state.generation(), durable);
             unforced.clear(parts.segments.active());
         } catch (IOException e) {
             throw parts.gate.fail("truncating the log at entry " + index, e);
@@ -334,7 +334,7 @@ final class LogWriter {
     }
 
     private long offsetOf(long index) throws IOException {
-        Segment segment = parts.segments.holding(index);
+        Segment segment = parts.segments.containing(index);
         if (segment == null) {
             throw new IllegalArgumentException("entry " + index + " is not in the log");
         }
@@ -345,13 +345,13 @@ final class LogWriter {
      * Deletes segments newest first, then zeroes and fsyncs the tail of the last remaining one. Even that may need disk
      * space, which the reserve provides.
      */
-    private void cut(long index, long offset) throws IOException {
+    private void truncateFiles(long index, long offset) throws IOException {
         Segment[] all = parts.segments.all();
         for (int i = all.length - 1; i >= 0; i--) {
             Segment segment = all[i];
             if (!segment.isEmpty() && segment.firstIndex() <= index) {
                 long end = segment.end();
-                segment.cut(index, offset);
+                segment.truncate(index, offset);
                 parts.reserve.useFor(() -> segment.zero(offset, end));
                 break;
             }
@@ -365,7 +365,7 @@ final class LogWriter {
         written = index;
         durable = index;
         unforced.clear(parts.segments.active());
-        noRoom = null; // the entries that were waiting for space are gone
+        diskFullError = null; // the entries that were waiting for space are gone
     }
 
     /** Flushes the log. Entries that do not fit on the disk are dropped; they were never acknowledged. */
@@ -376,7 +376,7 @@ final class LogWriter {
         }
         if (stored) {
             storeCommitted();
-            parts.mark.force();
+            parts.watermark.force();
         }
     }
 }

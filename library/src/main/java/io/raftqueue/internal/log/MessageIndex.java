@@ -25,7 +25,7 @@ public final class MessageIndex {
      * The maximum number of messages released per lock acquisition, because the Raft thread may be waiting for the
      * queue's lock.
      */
-    private static final int FORGOTTEN_AT_ONCE = 1 << 16;
+    private static final int RELEASE_BATCH_SIZE = 1 << 16;
 
     private final SegmentList segments;
     private final CompactedFiles compacted;
@@ -44,10 +44,10 @@ public final class MessageIndex {
      */
     public void stored(long queueUid, long firstId, int count, long raftIndex, int firstSlot) {
         queues.computeIfAbsent(queueUid, uid -> new QueueBodies(uid, 0, 0, 0))
-                .stored(firstId, count, raftIndex, firstSlot);
+                .add(firstId, count, raftIndex, firstSlot);
         Segment segment = lastStoredIn;
         if (segment == null || raftIndex < segment.firstIndex() || raftIndex > segment.lastIndex()) {
-            segment = segments.holding(raftIndex);
+            segment = segments.containing(raftIndex);
             lastStoredIn = segment;
         }
         if (segment != null) {
@@ -62,7 +62,7 @@ public final class MessageIndex {
     public void removed(long queueUid, long firstId, long count) {
         QueueBodies queue = queues.get(queueUid);
         if (queue != null) {
-            queue.removed(firstId, count);
+            queue.remove(firstId, count);
         }
     }
 
@@ -91,16 +91,16 @@ public final class MessageIndex {
      *
      * @param taken removed messages that are readable too, in the order of their ids
      */
-    void restart(List<LiveQueue> live, List<MessageRange> taken) {
+    void reset(List<LiveQueue> live, List<MessageRange> taken) {
         Map<Long, Long> floors = new HashMap<>();
         taken.forEach(range -> floors.putIfAbsent(range.queueUid(), range.firstId()));
-        Map<Long, QueueBodies> begun = new HashMap<>();
+        Map<Long, QueueBodies> restored = new HashMap<>();
         for (LiveQueue queue : live) {
             long floor = floors.getOrDefault(queue.uid(), queue.head());
-            begun.put(queue.uid(), new QueueBodies(queue.uid(), floor, queue.head(), queue.next()));
+            restored.put(queue.uid(), new QueueBodies(queue.uid(), floor, queue.head(), queue.next()));
         }
-        queues.putAll(begun);
-        queues.keySet().retainAll(begun.keySet());
+        queues.putAll(restored);
+        queues.keySet().retainAll(restored.keySet());
     }
 
     /** Reads stored runs: the number of queues, then uid and runs of each. Skips deleted queues. */
@@ -149,9 +149,9 @@ public final class MessageIndex {
     List<LiveQueue> live() {
         List<LiveQueue> live = new ArrayList<>();
         for (QueueBodies queue : queues()) {
-            LiveQueue now = queue.live();
-            if (now != null) {
-                live.add(now);
+            LiveQueue current = queue.live();
+            if (current != null) {
+                live.add(current);
             }
         }
         return live;
@@ -168,17 +168,17 @@ public final class MessageIndex {
     }
 
     /** Called when the draft is durable. Messages removed before it was created are no longer needed. */
-    void published(SnapshotDraft draft) {
+    void onSnapshotPublished(SnapshotDraft draft) {
         for (LiveQueue live : draft.live()) {
             QueueBodies queue = queues.get(live.uid());
             if (queue != null) {
-                queue.publishedHead(live.head());
+                queue.onHeadPublished(live.head());
             }
         }
         for (long uid : draft.dropped()) {
             QueueBodies queue = queues.get(uid);
             if (queue != null) {
-                queue.publishedWithout();
+                queue.onDeletionPublished();
             }
         }
     }
@@ -190,19 +190,20 @@ public final class MessageIndex {
      *
      * @param immediately whether to also release messages that were removed before the newest snapshot
      */
-    void forget(List<MessageRange> read, boolean atOnce) {
+    void release(List<MessageRange> read, boolean immediately) {
         Map<Long, List<MessageRange>> byQueue = read.stream().collect(Collectors.groupingBy(MessageRange::queueUid));
         for (QueueBodies queue : List.copyOf(queues.values())) {
-            List<MessageRange> wanted = MessageRange.joined(byQueue.getOrDefault(queue.uid, List.of()));
-            for (MessageRange range : queue.forget(wanted, atOnce)) {
-                for (long from = range.firstId(); from < range.end(); from += FORGOTTEN_AT_ONCE) {
-                    countWithin(queue, from, Math.min(range.end(), from + FORGOTTEN_AT_ONCE), Segment::forget);
+            List<MessageRange> wanted = MessageRange.merged(byQueue.getOrDefault(queue.uid, List.of()));
+            for (MessageRange range : queue.release(wanted, immediately)) {
+                for (long from = range.firstId(); from < range.end(); from += RELEASE_BATCH_SIZE) {
+                    countWithin(
+                            queue, from, Math.min(range.end(), from + RELEASE_BATCH_SIZE), Segment::releaseMessages);
                 }
                 for (CompactedFile file : compacted.all()) {
-                    file.segment.forget(file.count(queue.uid, range.firstId(), range.end()));
+                    file.segment.releaseMessages(file.count(queue.uid, range.firstId(), range.end()));
                 }
             }
-            if (queue.dropForgotten()) {
+            if (queue.dropReleased()) {
                 queues.remove(queue.uid);
             }
         }
@@ -213,12 +214,12 @@ public final class MessageIndex {
         @Nullable Segment[] segment = new Segment[1];
         long[] count = new long[1];
         queue.forEachRun(from, to, (firstId, n, entry, slot) -> {
-            Segment now = segment[0];
-            if (now == null || entry < now.firstIndex() || entry > now.lastIndex()) {
-                if (now != null) {
-                    counter.accept(now, count[0]);
+            Segment current = segment[0];
+            if (current == null || entry < current.firstIndex() || entry > current.lastIndex()) {
+                if (current != null) {
+                    counter.accept(current, count[0]);
                 }
-                segment[0] = segments.holding(entry);
+                segment[0] = segments.containing(entry);
                 count[0] = 0;
             }
             count[0] += n;
@@ -237,14 +238,14 @@ public final class MessageIndex {
                     queue, queue.floor(), queue.next(), (segment, count) -> readable.merge(segment, count, Long::sum));
         }
         for (Segment segment : segments.all()) {
-            long living = readable.getOrDefault(segment, 0L);
+            long liveCount = readable.getOrDefault(segment, 0L);
             if (!segment.isSummarized()) {
-                segment.countMessages(living - segment.messages());
+                segment.countMessages(liveCount - segment.messages());
             }
-            segment.forget(segment.messages() - living);
+            segment.releaseMessages(segment.messages() - liveCount);
         }
         for (CompactedFile file : compacted.all()) {
-            file.segment.forget(file.segment.messages() - readable(file));
+            file.segment.releaseMessages(file.segment.messages() - readable(file));
         }
     }
 
@@ -258,9 +259,9 @@ public final class MessageIndex {
     }
 
     /** Whether any of these messages is retained only because it is being read. */
-    boolean isKept(MessageRange read) {
+    boolean isPinned(MessageRange read) {
         QueueBodies queue = queues.get(read.queueUid());
-        return queue != null && queue.isKept(read);
+        return queue != null && queue.isPinned(read);
     }
 
     /** Returns the number of waiting messages of a restored queue whose bodies are missing. */
@@ -272,11 +273,11 @@ public final class MessageIndex {
 
     private IdGaps gaps(long uid, RunList inEntries, long fromId, long toId) {
         IdGaps gaps = new IdGaps(fromId, toId);
-        gaps.found(inEntries);
+        gaps.markFound(inEntries);
         for (CompactedFile file : compacted.all()) {
             RunList runs = file.runs().get(uid);
             if (runs != null) {
-                gaps.found(runs);
+                gaps.markFound(runs);
             }
         }
         return gaps;
@@ -289,16 +290,16 @@ public final class MessageIndex {
         }
         long from = Math.max(wanted.firstId(), queue.floor());
         long to = Math.min(wanted.end(), queue.next());
-        RunList there = new RunList();
+        RunList present = new RunList();
         queue.copy(from, to).forEach(from, to, (firstId, count, entry, slot) -> {
-            if (segments.holding(entry) != null) {
-                there.add(firstId, count, entry, slot);
+            if (segments.containing(entry) != null) {
+                present.add(firstId, count, entry, slot);
             }
         });
-        return gaps(wanted.queueUid(), there, from, to).between(wanted.queueUid(), from, to);
+        return gaps(wanted.queueUid(), present, from, to).between(wanted.queueUid(), from, to);
     }
 
-    boolean holds(MessageRange wanted) {
+    boolean contains(MessageRange wanted) {
         return readable(wanted).equals(List.of(wanted));
     }
 
@@ -307,7 +308,7 @@ public final class MessageIndex {
         Map<Long, List<MessageRange>> byQueue = wanted.stream().collect(Collectors.groupingBy(MessageRange::queueUid));
         List<MessageRange> found = new ArrayList<>();
         for (LiveQueue queue : live) {
-            for (MessageRange range : MessageRange.joined(byQueue.getOrDefault(queue.uid(), List.of()))) {
+            for (MessageRange range : MessageRange.merged(byQueue.getOrDefault(queue.uid(), List.of()))) {
                 long count = Math.min(range.end(), queue.head()) - range.firstId();
                 if (count > 0) {
                     found.addAll(readable(new MessageRange(queue.uid(), range.firstId(), count)));
@@ -325,22 +326,24 @@ public final class MessageIndex {
         long removed = 0;
         long readable = 0;
         for (QueueBodies queue : queues.values()) {
-            long since = queue.removedSinceSnapshot();
-            Segment then = since == 0 ? null : holding(queue, queue.head() - since);
-            if (then != null && then != segments.active() && then != holding(queue, queue.head())) {
+            long removedCount = queue.removedSinceSnapshot();
+            Segment previousHeadSegment = removedCount == 0 ? null : segmentOf(queue, queue.head() - removedCount);
+            if (previousHeadSegment != null
+                    && previousHeadSegment != segments.active()
+                    && previousHeadSegment != segmentOf(queue, queue.head())) {
                 return true;
             }
-            if (then == null) {
-                removed += since;
+            if (previousHeadSegment == null) {
+                removed += removedCount;
                 readable += queue.readable();
             }
         }
         return removed > 0 && removed >= readable / 8;
     }
 
-    private @Nullable Segment holding(QueueBodies queue, long id) {
-        RunList.Place place = queue.place(id);
-        return place == null ? null : segments.holding(place.entry());
+    private @Nullable Segment segmentOf(QueueBodies queue, long id) {
+        RunList.Location location = queue.locate(id);
+        return location == null ? null : segments.containing(location.entry());
     }
 
     long memoryBytes() {

@@ -32,19 +32,19 @@ public record MessageRange(long queueUid, long firstId, long count) {
     }
 
     /** Merges ranges of one queue into the fewest disjoint ranges. */
-    static List<MessageRange> joined(List<MessageRange> ofOneQueue) {
+    static List<MessageRange> merged(List<MessageRange> ofOneQueue) {
         List<MessageRange> sorted = new ArrayList<>(ofOneQueue);
         sorted.sort(Comparator.comparingLong(MessageRange::firstId));
-        List<MessageRange> joined = new ArrayList<>();
+        List<MessageRange> merged = new ArrayList<>();
         for (MessageRange range : sorted) {
-            MessageRange last = joined.isEmpty() ? null : joined.get(joined.size() - 1);
+            MessageRange last = merged.isEmpty() ? null : merged.get(merged.size() - 1);
             if (last == null || range.firstId() > last.end()) {
-                joined.add(range);
+                merged.add(range);
             } else if (range.end() > last.end()) {
                 long count = range.end() - last.firstId();
-                joined.set(joined.size() - 1, new MessageRange(last.queueUid(), last.firstId(), count));
+                merged.set(merged.size() - 1, new MessageRange(last.queueUid(), last.firstId(), count));
             }
         }
-        return joined;
+        return merged;
     }
 }

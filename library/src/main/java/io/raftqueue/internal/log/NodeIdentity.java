@@ -15,23 +15,23 @@ import org.jspecify.annotations.Nullable;
  *     {@link DataDirectory#beginGeneration}
  */
 public record NodeIdentity(
-        String name, UUID incarnation, long epoch, @Nullable UUID clusterId, boolean begins) {
-    private static final int GENERATION = 8;
-    private static final long VERSION = 0xF000;
+        String name, UUID incarnation, long epoch, @Nullable UUID clusterId, boolean bootstrapPending) {
+    private static final int GENERATION_UUID_VERSION = 8;
+    private static final long VERSION_MASK = 0xF000;
 
     /**
      * Returns the id for a cluster recovered from another cluster's directory. A distinct UUID version makes it
      * recognizable.
      */
     static UUID idOfGeneration(UUID random) {
-        long most = (random.getMostSignificantBits() & ~VERSION) | (GENERATION << 12);
-        return new UUID(most, random.getLeastSignificantBits());
+        long highBits = (random.getMostSignificantBits() & ~VERSION_MASK) | (GENERATION_UUID_VERSION << 12);
+        return new UUID(highBits, random.getLeastSignificantBits());
     }
 
     /**
      * Whether that cluster was recovered from another cluster's directory, see {@link DataDirectory#beginGeneration}.
      */
     public static boolean isOfGeneration(UUID clusterId) {
-        return clusterId.version() == GENERATION;
+        return clusterId.version() == GENERATION_UUID_VERSION;
     }
 }

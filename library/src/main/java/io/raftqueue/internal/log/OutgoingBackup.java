@@ -8,21 +8,21 @@ import org.jspecify.annotations.Nullable;
  * the messages until this is closed.
  */
 public final class OutgoingBackup implements AutoCloseable {
-    private static final int PIECE = 512 << 10;
+    private static final int CHUNK_BYTES = 512 << 10;
 
     private final OutgoingSnapshot snapshot;
     private byte @Nullable [] head;
     private long offset;
-    private boolean cutOff;
+    private boolean aborted;
 
     private OutgoingBackup(OutgoingSnapshot snapshot, BackupOrigin origin) {
         this.snapshot = snapshot;
-        this.head = BackupFormat.head(origin);
+        this.head = BackupFormat.encodeHeader(origin);
     }
 
     /** Starts a backup of the newest snapshot, or returns null if there is none. */
     public static @Nullable OutgoingBackup begin(SegmentedLog log, BackupOrigin origin) {
-        OutgoingSnapshot newest = log.openSnapshotSource(ofAnybody -> List.of());
+        OutgoingSnapshot newest = log.openSnapshotSource(ignored -> List.of());
         return newest == null ? null : new OutgoingBackup(newest, origin);
     }
 
@@ -33,18 +33,18 @@ public final class OutgoingBackup implements AutoCloseable {
             head = null;
             return first;
         }
-        byte[] piece = snapshot.read(offset, PIECE);
-        cutOff |= snapshot.isClosed();
-        offset += piece.length;
-        return cutOff ? new byte[0] : piece;
+        byte[] chunk = snapshot.read(offset, CHUNK_BYTES);
+        aborted |= snapshot.isClosed();
+        offset += chunk.length;
+        return aborted ? new byte[0] : chunk;
     }
 
     /**
      * Whether the data read so far can still become a complete backup. False if the log could not retain the messages,
      * because its disk is nearly full or it was replaced by a newer snapshot from the leader.
      */
-    public boolean isWhole() {
-        return !cutOff;
+    public boolean isIntact() {
+        return !aborted;
     }
 
     @Override

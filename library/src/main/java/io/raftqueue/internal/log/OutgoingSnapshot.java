@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutgoingSnapshot implements AutoCloseable {
     /** The initial buffer size, enough for most transfers of a short backlog. */
-    private static final int FIRST_BYTES = 16 << 10;
+    private static final int INITIAL_BUFFER_BYTES = 16 << 10;
 
     /** The position of a frame: its first message and the number of preceding messages. */
-    private record Mark(int range, long nextId, long messages) {}
+    private record FramePosition(int range, long nextId, long messages) {}
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final Reclaimer reclaimer;
     private final SnapshotFile file;
     private final Function<StoredSnapshot, List<MessageRange>> takenBefore;
 
     @GuardedBy("this")
-    private final TreeMap<Long, Mark> marks = new TreeMap<>();
+    private final TreeMap<Long, FramePosition> framePositions = new TreeMap<>();
 
     @GuardedBy("this")
     private @Nullable TransferredSnapshot transferred;
@@ -47,11 +47,11 @@ public final class OutgoingSnapshot implements AutoCloseable {
     @GuardedBy("this")
     private boolean last;
 
-    private volatile List<MessageRange> reads;
+    private volatile List<MessageRange> pinnedMessages;
     private volatile boolean closed;
 
     OutgoingSnapshot(
-            LogParts parts,
+            LogComponents parts,
             Reclaimer reclaimer,
             SnapshotFile file,
             Function<StoredSnapshot, List<MessageRange>> takenBefore) {
@@ -59,12 +59,12 @@ public final class OutgoingSnapshot implements AutoCloseable {
         this.reclaimer = reclaimer;
         this.file = file;
         this.takenBefore = takenBefore;
-        this.reads = new TransferredSnapshot(file, List.of()).messages();
+        this.pinnedMessages = new TransferredSnapshot(file, List.of()).messages();
     }
 
     /** Returns the messages that must stay readable while this transfer is open. */
-    List<MessageRange> reads() {
-        return reads;
+    List<MessageRange> pinnedMessages() {
+        return pinnedMessages;
     }
 
     public long index() {
@@ -92,7 +92,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         } else if (offset < frameStart) {
             rewind(offset);
         }
-        WireWriter out = new WireWriter(Math.min(maxBytes, FIRST_BYTES));
+        WireWriter out = new WireWriter(Math.min(maxBytes, INITIAL_BUFFER_BYTES));
         long at = offset;
         while (out.size() < maxBytes) {
             if (at < frameStart + frame.length) {
@@ -104,7 +104,8 @@ public final class OutgoingSnapshot implements AutoCloseable {
                 break;
             } else {
                 frameStart += frame.length;
-                make(Objects.requireNonNull(marks.get(frameStart), "a frame's end is the next one's beginning"));
+                buildFrame(Objects.requireNonNull(
+                        framePositions.get(frameStart), "a frame's end is the next one's beginning"));
             }
         }
         return out.toByteArray();
@@ -112,21 +113,21 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private void begin() {
-        TransferredSnapshot begun = pinned(takenBefore.apply(file.snapshot()));
-        transferred = begun;
-        ranges = begun.messages();
-        frame = firstFrame(begun);
-        marks.put((long) frame.length, new Mark(0, firstIdOf(0), 0));
+        TransferredSnapshot started = pin(takenBefore.apply(file.snapshot()));
+        transferred = started;
+        ranges = started.messages();
+        frame = firstFrame(started);
+        framePositions.put((long) frame.length, new FramePosition(0, firstIdOf(0), 0));
     }
 
     /** Pins the messages under the reclaimer's lock, so that they stay readable until this transfer is closed. */
-    private TransferredSnapshot pinned(List<MessageRange> taken) {
+    private TransferredSnapshot pin(List<MessageRange> taken) {
         parts.snapshots.publishing.lock();
         try {
-            TransferredSnapshot begun =
+            TransferredSnapshot started =
                     new TransferredSnapshot(file, parts.messages.readableBefore(file.queues(), taken));
-            reads = begun.messages();
-            return begun;
+            pinnedMessages = started.messages();
+            return started;
         } finally {
             parts.snapshots.publishing.unlock();
         }
@@ -147,31 +148,31 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private void rewind(long offset) {
-        var mark = marks.floorEntry(offset);
-        if (mark == null) {
+        var position = framePositions.floorEntry(offset);
+        if (position == null) {
             frame = firstFrame(Objects.requireNonNull(transferred, "the transfer has started"));
             frameStart = 0;
             last = false;
         } else {
-            frameStart = mark.getKey();
-            make(mark.getValue());
+            frameStart = position.getKey();
+            buildFrame(position.getValue());
         }
     }
 
     /** Builds the frame at the position and records the position of the next one. */
     @GuardedBy("this")
-    private void make(Mark mark) {
-        if (mark.range() == ranges.size()) {
+    private void buildFrame(FramePosition position) {
+        if (position.range() == ranges.size()) {
             frame = TransferFormat.frame(
                     TransferFormat.END,
-                    ByteBuffer.allocate(Long.BYTES).putLong(mark.messages()).array());
+                    ByteBuffer.allocate(Long.BYTES).putLong(position.messages()).array());
             last = true;
             return;
         }
         last = false;
-        MessageRange range = ranges.get(mark.range());
-        byte[] record =
-                parts.bodies.record(new MessageRange(range.queueUid(), mark.nextId(), range.end() - mark.nextId()));
+        MessageRange range = ranges.get(position.range());
+        byte[] record = parts.bodies.record(
+                new MessageRange(range.queueUid(), position.nextId(), range.end() - position.nextId()));
         if (record == null && closed) {
             frame = new byte[0];
             last = true;
@@ -179,24 +180,24 @@ public final class OutgoingSnapshot implements AutoCloseable {
         }
         if (record == null) {
             throw parts.gate.fail(
-                    "reading message " + mark.nextId() + " of queue " + range.queueUid() + " for a transfer",
+                    "reading message " + position.nextId() + " of queue " + range.queueUid() + " for a transfer",
                     new IOException("the message belongs to snapshot " + index() + ", but its body is missing"));
         }
         int count = CompactedFile.messagesIn(record);
-        long id = mark.nextId() + count;
+        long id = position.nextId() + count;
         frame = TransferFormat.frame(TransferFormat.MESSAGES, record);
-        long messages = mark.messages() + count;
-        Mark next = id == range.end()
-                ? new Mark(mark.range() + 1, firstIdOf(mark.range() + 1), messages)
-                : new Mark(mark.range(), id, messages);
-        marks.put(frameStart + frame.length, next);
+        long messages = position.messages() + count;
+        FramePosition next = id == range.end()
+                ? new FramePosition(position.range() + 1, firstIdOf(position.range() + 1), messages)
+                : new FramePosition(position.range(), id, messages);
+        framePositions.put(frameStart + frame.length, next);
     }
 
     @Override
     public void close() {
         if (!closed) {
             closed = true;
-            reclaimer.ends(this);
+            reclaimer.unregister(this);
         }
     }
 }

@@ -39,10 +39,10 @@ final class QueueBodies {
     private long floor;
 
     @GuardedBy("this")
-    private long floorToBe;
+    private long pendingFloor;
     /** Ranges below the floor that are being read, ascending. */
     @GuardedBy("this")
-    private List<MessageRange> kept = List.of();
+    private List<MessageRange> pinned = List.of();
 
     @GuardedBy("this")
     private long headInSnapshot;
@@ -56,16 +56,16 @@ final class QueueBodies {
         this.head = head;
         this.next = next;
         this.floor = floor;
-        this.floorToBe = floor;
+        this.pendingFloor = floor;
         this.headInSnapshot = head;
     }
 
-    synchronized void stored(long firstId, int count, long entry, int slot) {
+    synchronized void add(long firstId, int count, long entry, int slot) {
         if (next == 0) { // a new queue, whose first id need not be 1
             begin = firstId;
             head = firstId;
             floor = firstId;
-            floorToBe = firstId;
+            pendingFloor = firstId;
             headInSnapshot = firstId;
         }
         runs.add(firstId, count, entry, slot);
@@ -73,7 +73,7 @@ final class QueueBodies {
     }
 
     /** Records that these messages left the queue. They were the oldest, because bodies are released in id order. */
-    synchronized void removed(long firstId, long count) {
+    synchronized void remove(long firstId, long count) {
         head = Math.max(head, firstId + count);
     }
 
@@ -108,7 +108,7 @@ final class QueueBodies {
         return runs.isEmpty() || (runs.nextId() <= next && runs.lastEntry() <= lastEntry);
     }
 
-    synchronized void publishedHead(long newHead) {
+    synchronized void onHeadPublished(long newHead) {
         headInSnapshot = Math.max(headInSnapshot, newHead);
     }
 
@@ -121,7 +121,7 @@ final class QueueBodies {
     }
 
     /** Called when a snapshot without this deleted queue is published. No restart needs its messages any more. */
-    synchronized void publishedWithout() {
+    synchronized void onDeletionPublished() {
         headInSnapshot = Long.MAX_VALUE;
     }
 
@@ -132,19 +132,19 @@ final class QueueBodies {
      * @param read messages of this queue that are being read, ascending
      * @param immediately whether to also release messages that were removed before the newest snapshot
      */
-    synchronized List<MessageRange> forget(List<MessageRange> read, boolean atOnce) {
-        long newFloor = Math.max(floor, Math.min(atOnce ? headInSnapshot : floorToBe, head));
-        floorToBe = headInSnapshot;
-        if (newFloor == floor && kept.isEmpty()) {
+    synchronized List<MessageRange> release(List<MessageRange> read, boolean immediately) {
+        long newFloor = Math.max(floor, Math.min(immediately ? headInSnapshot : pendingFloor, head));
+        pendingFloor = headInSnapshot;
+        if (newFloor == floor && pinned.isEmpty()) {
             return List.of();
         }
-        List<MessageRange> keep = new ArrayList<>();
-        List<MessageRange> forgotten = new ArrayList<>();
-        kept.forEach(range -> range.split(read, keep, forgotten));
-        new MessageRange(uid, floor, newFloor - floor).split(read, keep, forgotten);
-        kept = List.copyOf(keep);
+        List<MessageRange> stillPinned = new ArrayList<>();
+        List<MessageRange> released = new ArrayList<>();
+        pinned.forEach(range -> range.split(read, stillPinned, released));
+        new MessageRange(uid, floor, newFloor - floor).split(read, stillPinned, released);
+        pinned = List.copyOf(stillPinned);
         floor = newFloor;
-        return forgotten;
+        return released;
     }
 
     /** Visits the runs with ids in {@code from <= id < to}, including released ones. */
@@ -153,26 +153,27 @@ final class QueueBodies {
     }
 
     /** Drops the locations of released messages. Returns whether nothing is left of the queue. */
-    synchronized boolean dropForgotten() {
-        runs.dropBefore(kept.isEmpty() ? floor : kept.get(0).firstId());
-        return dropped && floorToBe == Long.MAX_VALUE && floor >= next && kept.isEmpty();
+    synchronized boolean dropReleased() {
+        runs.dropBefore(pinned.isEmpty() ? floor : pinned.get(0).firstId());
+        return dropped && pendingFloor == Long.MAX_VALUE && floor >= next && pinned.isEmpty();
     }
 
     /** Whether any of these messages is retained only because it is being read. */
-    synchronized boolean isKept(MessageRange read) {
-        return kept.stream().anyMatch(range -> read.firstId() < range.end() && read.end() > range.firstId());
+    synchronized boolean isPinned(MessageRange read) {
+        return pinned.stream().anyMatch(range -> read.firstId() < range.end() && read.end() > range.firstId());
     }
 
     synchronized boolean isReadableWithin(long from, long to) {
         return from < Math.min(to, next)
-                && (to > floor || kept.stream().anyMatch(range -> from < range.end() && to > range.firstId()));
+                && (to > floor || pinned.stream().anyMatch(range -> from < range.end() && to > range.firstId()));
     }
 
     synchronized boolean isReadable(long id) {
-        return id < next && (id >= floor || kept.stream().anyMatch(range -> id >= range.firstId() && id < range.end()));
+        return id < next
+                && (id >= floor || pinned.stream().anyMatch(range -> id >= range.firstId() && id < range.end()));
     }
 
-    synchronized RunList.@Nullable Place place(long id) {
+    synchronized RunList.@Nullable Location locate(long id) {
         return isReadable(id) ? runs.find(id, lastFound) : null;
     }
 
@@ -192,7 +193,7 @@ final class QueueBodies {
     /** Returns the runs of readable messages with ids in {@code from <= id < to}. */
     synchronized RunList copy(long fromId, long toId) {
         RunList copy = new RunList();
-        for (MessageRange range : kept) {
+        for (MessageRange range : pinned) {
             runs.forEach(Math.max(range.firstId(), fromId), Math.min(range.end(), toId), copy::add);
         }
         runs.forEach(Math.max(floor, fromId), toId, copy::add);

@@ -19,49 +19,49 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class Reclaimer {
     /** A file is compacted if its live messages fill at most a quarter of it. */
-    private static final int DEAD_SHARE = 4;
+    private static final int COMPACTION_RATIO = 4;
     /** The number of similarly sized compacted files that are merged, to keep the file count low. */
-    private static final int JOINED = 8;
+    private static final int MERGE_FACTOR = 8;
 
     /** Space is low when fewer segments than this fit on the disk: a fast producer can fill them between two runs. */
-    private static final int SCARCE = 16;
+    private static final int LOW_SPACE_SEGMENTS = 16;
 
-    private static final long SMALLEST = 64 << 10;
-    private static final long LARGEST_JOINED = 4 << 20;
+    private static final long MIN_MERGE_BYTES = 64 << 10;
+    private static final long MAX_MERGE_BYTES = 4 << 20;
 
     /** The last examination of a file that had too many live messages to compact. */
-    private record Examined(long living, long firstRun, long againAt) {}
+    private record Examination(long liveMessages, long firstRun, long nextRun) {}
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final Set<OutgoingSnapshot> transfers = ConcurrentHashMap.newKeySet();
-    private final Map<Segment, Examined> examined = new HashMap<>();
+    private final Map<Segment, Examination> examined = new HashMap<>();
     private long run;
     /** The segments that the next run deletes. By then no reader uses entries before the start of the log. */
     private List<Segment> toDelete = List.of();
 
     /** A member may lack the entries from this index on. */
-    private volatile long keptFrom = Long.MAX_VALUE;
+    private volatile long retainedFrom = Long.MAX_VALUE;
 
-    Reclaimer(LogParts parts) {
+    Reclaimer(LogComponents parts) {
         this.parts = parts;
     }
 
     /** Retains the messages of a transfer until it is unregistered. */
-    void begins(OutgoingSnapshot transfer) {
+    void register(OutgoingSnapshot transfer) {
         transfers.add(transfer);
     }
 
-    void ends(OutgoingSnapshot transfer) {
+    void unregister(OutgoingSnapshot transfer) {
         transfers.remove(transfer);
     }
 
     /** Aborts all transfers, because another member's snapshot is replacing the log and their messages. */
-    void endTransfers() {
+    void abortTransfers() {
         transfers.forEach(OutgoingSnapshot::close);
     }
 
-    void keepFrom(long index) {
-        keptFrom = index;
+    void retainFrom(long index) {
+        retainedFrom = index;
     }
 
     /** @param unread messages that callers took and have not read yet */
@@ -72,21 +72,21 @@ final class Reclaimer {
             run++;
             delete(toDelete);
             toDelete = List.of();
-            forgetDeletedEntries();
-            endTransfersThatKeepMessages();
+            pruneIndexes();
+            abortPinningTransfers();
             List<MessageRange> read = new ArrayList<>(unread);
-            transfers.forEach(transfer -> read.addAll(transfer.reads()));
-            parts.messages.forget(read, isScarce(room()) && allHaveSnapshot());
+            transfers.forEach(transfer -> read.addAll(transfer.pinnedMessages()));
+            parts.messages.release(read, isLowOnSpace(freeSpace()) && allHaveSnapshot());
             List<Segment> candidates = candidates();
             List<Segment> dead = findDead(candidates);
-            dead.addAll(copyNeeded(candidates));
+            dead.addAll(compact(candidates));
             parts.segments.markForDeletion(dead);
             toDelete = dead;
-            examined.keySet().removeIf(Segment::isOver);
+            examined.keySet().removeIf(Segment::isClosed);
             closeIdle();
             parts.writer.storeCommitted();
-            parts.reserve.keep();
-        } catch (DiskFullException noRoom) {
+            parts.reserve.replenish();
+        } catch (DiskFullException diskFull) {
             // The files stay as they are, and the next call tries again.
         } catch (IOException e) {
             throw parts.gate.fail("reclaiming space", e);
@@ -95,19 +95,19 @@ final class Reclaimer {
         }
     }
 
-    private void forgetDeletedEntries() {
+    private void pruneIndexes() {
         long first = parts.segments.all()[0].firstIndex();
         if (first > 0) {
-            parts.terms.forgetBefore(first);
-            parts.internal.forgetBefore(first);
+            parts.terms.removeBefore(first);
+            parts.internal.removeBefore(first);
         }
     }
 
     /** On a nearly full disk, aborts transfers that pin messages which have since been taken. They will restart. */
-    private void endTransfersThatKeepMessages() throws IOException {
-        if (!transfers.isEmpty() && room() <= 0) {
+    private void abortPinningTransfers() throws IOException {
+        if (!transfers.isEmpty() && freeSpace() <= 0) {
             for (OutgoingSnapshot transfer : transfers) {
-                if (transfer.reads().stream().anyMatch(parts.messages::isKept)) {
+                if (transfer.pinnedMessages().stream().anyMatch(parts.messages::isPinned)) {
                     transfer.close();
                 }
             }
@@ -116,16 +116,16 @@ final class Reclaimer {
 
     /** Whether every member has the newest snapshot's entries, so that none needs messages taken before it. */
     private boolean allHaveSnapshot() {
-        return keptFrom >= parts.snapshots.newest().snapshot().index();
+        return retainedFrom >= parts.snapshots.newest().snapshot().index();
     }
 
     /** Whether {@code freeSpace} bytes above the watermark count as low. */
-    boolean isScarce(long room) {
+    boolean isLowOnSpace(long freeSpace) {
         int segment = parts.options.segmentBytes();
-        return room < SCARCE * Math.max(segment, Preallocation.margin(segment));
+        return freeSpace < LOW_SPACE_SEGMENTS * Math.max(segment, SegmentPreallocator.margin(segment));
     }
 
-    private long room() throws IOException {
+    private long freeSpace() throws IOException {
         return parts.disk.usableBytes() - parts.options.watermarkOf(parts.disk.totalBytes());
     }
 
@@ -137,15 +137,15 @@ final class Reclaimer {
         // The last entry of the snapshot stays, because the log may be truncated right after it, and must have a last
         // entry.
         long last = Math.min(snapshot.snapshot().index(), snapshot.runsFrom()) - 1;
-        List<Segment> candidates = new ArrayList<>(parts.writer.fullUntil(last));
-        long lacked = 0;
+        List<Segment> candidates = new ArrayList<>(parts.writer.fullSegmentsUpTo(last));
+        long laggingBytes = 0;
         for (Segment segment : candidates) {
-            lacked += segment.lastIndex() < keptFrom ? 0 : segment.capacity;
+            laggingBytes += segment.lastIndex() < retainedFrom ? 0 : segment.capacity;
         }
-        for (long room = roomForOthers(lacked); !candidates.isEmpty(); ) { // the newest are retained
+        for (long freeSpace = retentionBudget(laggingBytes); !candidates.isEmpty(); ) { // the newest are retained
             Segment newest = candidates.get(candidates.size() - 1);
-            room -= newest.capacity;
-            if (newest.lastIndex() < keptFrom || room < 0) {
+            freeSpace -= newest.capacity;
+            if (newest.lastIndex() < retainedFrom || freeSpace < 0) {
                 break;
             }
             candidates.remove(candidates.size() - 1);
@@ -154,20 +154,20 @@ final class Reclaimer {
     }
 
     /** Returns how many bytes of log may be retained for lagging members, given that they lack {@code laggingBytes}. */
-    private long roomForOthers(long lacked) throws IOException {
-        long room = room();
-        return room <= 0 ? 0 : Math.min(parts.options.retainedBytes(), (room + lacked) / 2);
+    private long retentionBudget(long laggingBytes) throws IOException {
+        long freeSpace = freeSpace();
+        return freeSpace <= 0 ? 0 : Math.min(parts.options.retainedBytes(), (freeSpace + laggingBytes) / 2);
     }
 
     private List<Segment> findDead(List<Segment> candidates) throws IOException {
         List<Segment> dead = new ArrayList<>();
         for (Segment segment : candidates) {
-            if (segment.living() == 0) {
+            if (segment.liveMessages() == 0) {
                 dead.add(segment);
             }
         }
         for (CompactedFile file : parts.compacted.all()) {
-            if (file.segment.living() == 0) {
+            if (file.segment.liveMessages() == 0) {
                 parts.compacted.remove(file);
             }
         }
@@ -189,32 +189,32 @@ final class Reclaimer {
         }
     }
 
-    private List<Segment> copyNeeded(List<Segment> candidates) throws IOException {
+    private List<Segment> compact(List<Segment> candidates) throws IOException {
         List<Segment> emptied = new ArrayList<>();
         List<CompactedFile> emptiedFiles = new ArrayList<>();
         try (Compaction copy = new Compaction(parts)) {
             for (CompactedFile file : parts.compacted.all()) {
-                boolean whole = file.segment.living() == file.segment.messages();
-                if (!whole && !copy.isFull() && isWorthExamining(file.segment)) {
-                    if (copy.copy(List.of(file), file.segment.end() / DEAD_SHARE)) {
+                boolean fullyLive = file.segment.liveMessages() == file.segment.messages();
+                if (!fullyLive && !copy.isFull() && isWorthExamining(file.segment)) {
+                    if (copy.copy(List.of(file), file.segment.end() / COMPACTION_RATIO)) {
                         emptiedFiles.add(file);
                     } else {
-                        noteExamined(file.segment);
+                        recordExamination(file.segment);
                     }
                 }
             }
             for (Segment segment : candidates) {
-                if (segment.living() > 0 && !copy.isFull() && isWorthExamining(segment)) {
-                    if (copy.copy(segment, segment.capacity / DEAD_SHARE)) {
+                if (segment.liveMessages() > 0 && !copy.isFull() && isWorthExamining(segment)) {
+                    if (copy.copy(segment, segment.capacity / COMPACTION_RATIO)) {
                         emptied.add(segment);
                     } else {
-                        noteExamined(segment);
+                        recordExamination(segment);
                     }
                 }
             }
-            List<CompactedFile> joined = copy.isFull() ? List.of() : ofOneSize(emptiedFiles);
-            copy.copy(joined, Long.MAX_VALUE);
-            emptiedFiles.addAll(joined);
+            List<CompactedFile> merged = copy.isFull() ? List.of() : mergeCandidates(emptiedFiles);
+            copy.copy(merged, Long.MAX_VALUE);
+            emptiedFiles.addAll(merged);
             copy.publish();
         }
         for (CompactedFile file : emptiedFiles) {
@@ -224,25 +224,27 @@ final class Reclaimer {
     }
 
     private boolean isWorthExamining(Segment segment) {
-        long living = segment.living();
-        Examined last = examined.get(segment);
-        return last == null || living <= last.living() / 2 || (living < last.living() && run >= last.againAt());
+        long liveMessages = segment.liveMessages();
+        Examination last = examined.get(segment);
+        return last == null
+                || liveMessages <= last.liveMessages() / 2
+                || (liveMessages < last.liveMessages() && run >= last.nextRun());
     }
 
-    private void noteExamined(Segment segment) {
-        Examined last = examined.get(segment);
+    private void recordExamination(Segment segment) {
+        Examination last = examined.get(segment);
         long first = last == null ? run : last.firstRun();
-        examined.put(segment, new Examined(segment.living(), first, 2 * run - first + 1));
+        examined.put(segment, new Examination(segment.liveMessages(), first, 2 * run - first + 1));
     }
 
     /** Returns compacted files of similar size if there are enough to merge, otherwise an empty list. */
-    private List<CompactedFile> ofOneSize(List<CompactedFile> without) {
-        for (long size = SMALLEST; size <= LARGEST_JOINED; size *= JOINED) {
-            long most = size;
+    private List<CompactedFile> mergeCandidates(List<CompactedFile> excluded) {
+        for (long size = MIN_MERGE_BYTES; size <= MAX_MERGE_BYTES; size *= MERGE_FACTOR) {
+            long maxSize = size;
             List<CompactedFile> small = parts.compacted.all().stream()
-                    .filter(file -> file.segment.end() <= most && !without.contains(file))
+                    .filter(file -> file.segment.end() <= maxSize && !excluded.contains(file))
                     .toList();
-            if (small.size() >= JOINED) {
+            if (small.size() >= MERGE_FACTOR) {
                 return small;
             }
         }

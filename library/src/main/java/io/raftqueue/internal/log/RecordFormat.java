@@ -24,8 +24,8 @@ import java.nio.ByteBuffer;
 final class RecordFormat {
     static final int HEADER_BYTES = 36;
     static final byte VERSION = 1;
-    static final int CHECKSUM_AT = 32;
-    static final int NOT_KNOWN = 0xFFFF;
+    static final int CHECKSUM_OFFSET = 32;
+    static final int UNKNOWN_LAG = 0xFFFF;
     /** The maximum payload size. A larger length indicates corruption. */
     static final int MAX_PAYLOAD_BYTES = 256 << 20;
 
@@ -39,20 +39,20 @@ final class RecordFormat {
 
     /** Writes the header of the entry to {@code target} ({@value #HEADER_BYTES} bytes). */
     static void writeHeader(byte[] target, Entry entry, long durableIndex, Checksum checksum) {
-        long behind = entry.index() - durableIndex;
+        long durableLag = entry.index() - durableIndex;
         ByteBuffer header = ByteBuffer.wrap(target);
         header.put(VERSION)
                 .put((byte) (entry.internal() ? INTERNAL : 0))
-                .putShort((short) (behind >= 0 && behind < NOT_KNOWN ? behind : NOT_KNOWN))
+                .putShort((short) (durableLag >= 0 && durableLag < UNKNOWN_LAG ? durableLag : UNKNOWN_LAG))
                 .putInt(entry.payload().length)
                 .putLong(entry.index())
                 .putLong(entry.term())
                 .putLong(entry.time())
-                .putInt(checksum.of(target, CHECKSUM_AT, entry.payload()));
+                .putInt(checksum.of(target, CHECKSUM_OFFSET, entry.payload()));
     }
 
     /** The fields of a header, not yet checked. */
-    record Header(int version, int flags, int behind, int length, long index, long term, long time, int checksum) {
+    record Header(int version, int flags, int durableLag, int length, long index, long term, long time, int checksum) {
         static Header read(ByteBuffer b, int at) {
             return new Header(
                     b.get(at),
@@ -62,23 +62,23 @@ final class RecordFormat {
                     b.getLong(at + 8),
                     b.getLong(at + 16),
                     b.getLong(at + 24),
-                    b.getInt(at + CHECKSUM_AT));
+                    b.getInt(at + CHECKSUM_OFFSET));
         }
 
         /** Whether this may be a record that fits into {@code remaining} bytes. */
-        boolean plausible(long room) {
+        boolean isPlausible(long remaining) {
             return version == VERSION
                     && (flags & ~INTERNAL) == 0
                     && length >= 0
                     && length <= MAX_PAYLOAD_BYTES
-                    && HEADER_BYTES + (long) length <= room
+                    && HEADER_BYTES + (long) length <= remaining
                     && index > 0
                     && term >= 0;
         }
 
         /** Returns the durable index at the time this record was written, or -1 if unknown. */
         long durableWhenWritten() {
-            return behind == NOT_KNOWN ? -1 : index - behind;
+            return durableLag == UNKNOWN_LAG ? -1 : index - durableLag;
         }
 
         Entry entry(byte[] payload) {

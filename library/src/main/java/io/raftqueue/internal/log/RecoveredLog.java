@@ -11,9 +11,9 @@ import java.util.Set;
 /** The segments and entries that recovery has read so far. */
 final class RecoveredLog {
     private static final int SCAN_BUFFER = 1 << 20;
-    private static final int LARGEST_SUMMARY = 256 << 20;
+    private static final int MAX_SUMMARY_BYTES = 256 << 20;
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final long snapshotIndex;
     private final long logStart;
     private final long runsFrom;
@@ -25,7 +25,7 @@ final class RecoveredLog {
     private long lastTerm;
     private long lastTime;
 
-    RecoveredLog(LogParts parts, SnapshotFile snapshot) {
+    RecoveredLog(LogComponents parts, SnapshotFile snapshot) {
         this.parts = parts;
         this.snapshotIndex = snapshot.snapshot().index();
         this.logStart = snapshot.logStart();
@@ -45,7 +45,7 @@ final class RecoveredLog {
     }
 
     /** Adds a segment. An empty one is kept for later use. */
-    void keep(Segment segment) {
+    void add(Segment segment) {
         if (segment.isEmpty()) {
             empty.add(segment);
         } else {
@@ -54,47 +54,47 @@ final class RecoveredLog {
     }
 
     /** Reads a full segment's summary in place of its records, which are then checked when they are read. */
-    boolean takeSummary(Segment segment, Set<String> names) throws IOException {
+    boolean loadSummary(Segment segment, Set<String> names) throws IOException {
         String name = SegmentSummary.fileName(segment);
         if (!names.contains(name)) {
             return false;
         }
         byte[] bytes;
         try (DiskFile file = parts.disk.open(name)) {
-            bytes = new byte[(int) Math.min(LARGEST_SUMMARY, file.size())];
+            bytes = new byte[(int) Math.min(MAX_SUMMARY_BYTES, file.size())];
             file.readFully(ByteBuffer.wrap(bytes), 0);
         }
-        TermIndex itsTerms = new TermIndex();
-        InternalIndex itsInternal = new InternalIndex();
-        ByteBuffer runs = SegmentSummary.decode(bytes, segment, itsTerms, itsInternal, parts.checksum);
+        TermIndex segmentTerms = new TermIndex();
+        InternalIndex segmentInternal = new InternalIndex();
+        ByteBuffer runs = SegmentSummary.decode(bytes, segment, segmentTerms, segmentInternal, parts.checksum);
         if (runs == null || segment.lastIndex() >= runsFrom) {
             segment.restore(0, 0, SegmentHeader.BYTES);
-            segment.points.truncateFrom(0);
+            segment.sparseIndex.truncateFrom(0);
             segment.countMessages(-segment.messages());
             return false;
         }
-        checkOrder(segment, 0, segment.firstIndex(), itsTerms.at(segment.firstIndex()), true);
-        parts.terms.addAll(itsTerms);
-        itsInternal.within(segment.firstIndex(), segment.lastIndex()).forEach(parts.internal::add);
+        checkOrder(segment, 0, segment.firstIndex(), segmentTerms.at(segment.firstIndex()), true);
+        parts.terms.addAll(segmentTerms);
+        segmentInternal.within(segment.firstIndex(), segment.lastIndex()).forEach(parts.internal::add);
         summaries.add(runs);
-        segment.summarized();
+        segment.markSummarized();
         last = segment.lastIndex();
-        lastTerm = itsTerms.at(last);
+        lastTerm = segmentTerms.at(last);
         return true;
     }
 
     /** Reads the intact records before {@code truncateFrom} (0 means all). Returns the cursor after them. */
-    SegmentCursor scan(Segment segment, long cutFrom) throws IOException {
+    SegmentCursor scan(Segment segment, long truncateFrom) throws IOException {
         SegmentCursor cursor =
                 new SegmentCursor(segment.file(), SegmentHeader.BYTES, segment.capacity, parts.checksum, (int)
                         Math.min(SCAN_BUFFER, segment.capacity));
-        while (cursor.next() == SegmentCursor.Found.RECORD) {
+        while (cursor.next() == SegmentCursor.ReadResult.RECORD) {
             Entry entry = cursor.entry();
-            if (cutFrom > 0 && entry.index() >= cutFrom) {
+            if (truncateFrom > 0 && entry.index() >= truncateFrom) {
                 return cursor;
             }
             checkOrder(segment, cursor.recordStart(), entry.index(), entry.term(), segment.isEmpty());
-            segment.added(entry.index(), cursor.recordBytes());
+            segment.recordAppend(entry.index(), cursor.recordBytes());
             parts.terms.add(entry.index(), entry.term());
             if (entry.internal()) {
                 parts.internal.add(entry.index());
@@ -105,7 +105,7 @@ final class RecoveredLog {
             lastTime = entry.time();
         }
         if (!segment.isEmpty() && segment.lastIndex() < runsFrom) {
-            throw new DamagedLogException(
+            throw new CorruptLogException(
                     parts.disk, SegmentSummary.fileName(segment), -1, "it is missing or cannot be read");
         }
         return cursor;
@@ -115,18 +115,18 @@ final class RecoveredLog {
         long expected = last() + 1;
         boolean reclaimedBefore = firstOfSegment && index > expected && index - 1 <= snapshotIndex;
         if (index != expected && !reclaimedBefore) {
-            throw damaged(segment, offset, "entry " + index + " follows where " + expected + " belongs");
+            throw corruption(segment, offset, "entry " + index + " follows where " + expected + " belongs");
         }
         if (reclaimedBefore) {
             parts.terms.truncateFrom(0);
             parts.internal.truncateFrom(0);
         }
         if (term < lastTerm) {
-            throw damaged(segment, offset, "entry " + index + " has term " + term + " after term " + lastTerm);
+            throw corruption(segment, offset, "entry " + index + " has term " + term + " after term " + lastTerm);
         }
     }
 
-    private DamagedLogException damaged(Segment segment, long offset, String what) {
-        return new DamagedLogException(parts.disk, segment.name, offset, what);
+    private CorruptLogException corruption(Segment segment, long offset, String reason) {
+        return new CorruptLogException(parts.disk, segment.name, offset, reason);
     }
 }

@@ -16,7 +16,7 @@ final class RestoredFile {
     private RestoredFile() {}
 
     /** Durably creates the marker, replacing one that holds the term of an earlier start. */
-    static void make(DiskDirectory disk) throws IOException {
+    static void create(DiskDirectory disk) throws IOException {
         String temporary = NAME + DataDirectory.TEMPORARY;
         disk.delete(temporary);
         try (DiskFile file = disk.create(temporary)) {
@@ -35,12 +35,12 @@ final class RestoredFile {
             return -1;
         }
         try (DiskFile file = disk.open(NAME)) {
-            ByteBuffer noted = ByteBuffer.allocate(Long.BYTES);
+            ByteBuffer buffer = ByteBuffer.allocate(Long.BYTES);
             if (file.size() == Long.BYTES) {
-                file.readFully(noted, 0);
-                return Math.min(noted.getLong(0), term);
+                file.readFully(buffer, 0);
+                return Math.min(buffer.getLong(0), term);
             }
-            file.writeFully(noted.putLong(term).flip(), 0);
+            file.writeFully(buffer.putLong(term).flip(), 0);
             return term;
         } catch (IOException e) {
             return term; // it may belong to another user, or the disk is full: then each start counts as the first

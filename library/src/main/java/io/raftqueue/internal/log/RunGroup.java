@@ -30,20 +30,20 @@ final class RunGroup {
         return entry + distance * (repeat - 1);
     }
 
-    boolean holds(long id) {
+    boolean contains(long id) {
         return id >= firstId && id < nextId();
     }
 
-    RunList.Place place(long id) {
+    RunList.Location locate(long id) {
         long k = id - firstId;
-        return new RunList.Place(entry + k / count * distance, slot + (int) (k % count));
+        return new RunList.Location(entry + k / count * distance, slot + (int) (k % count));
     }
 
     /**
      * Whether this group can follow one that ended at the given id and entry: ids and entries must grow and stay in
      * their range.
      */
-    boolean isPossible(long idBefore, long entryBefore) {
+    boolean isValid(long idBefore, long entryBefore) {
         return count > 0
                 && repeat > 0
                 && slot >= 0

@@ -20,7 +20,7 @@ final class RunList {
     }
 
     /** The location of one message. */
-    record Place(long entry, int slot) {}
+    record Location(long entry, int slot) {}
 
     private static final class Chunk {
         final long idBefore;
@@ -125,7 +125,7 @@ final class RunList {
 
     /** Receives groups in order until it returns false. */
     private interface GroupVisitor {
-        boolean goOn(RunGroup group);
+        boolean visit(RunGroup group);
     }
 
     private void walk(int firstChunk, GroupVisitor visitor) {
@@ -138,14 +138,14 @@ final class RunList {
                 group.read(in, id, entry);
                 id = group.nextId();
                 entry = group.lastEntry();
-                if (!visitor.goOn(group)) {
+                if (!visitor.visit(group)) {
                     return;
                 }
             }
         }
         if (open.repeat > 0) {
             group.copyFrom(open);
-            visitor.goOn(group);
+            visitor.visit(group);
         }
     }
 
@@ -158,12 +158,12 @@ final class RunList {
     }
 
     /** Returns the last chunk that matches {@code predicate}, or the first chunk. */
-    private int lastChunk(Predicate<Chunk> holds) {
+    private int lastChunk(Predicate<Chunk> predicate) {
         int low = 0;
         int high = chunkCount - 1;
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
-            if (holds.test(chunks[middle])) {
+            if (predicate.test(chunks[middle])) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -173,7 +173,7 @@ final class RunList {
     }
 
     @Nullable
-    Place find(long id) {
+    Location find(long id) {
         return find(id, new RunGroup());
     }
 
@@ -184,8 +184,8 @@ final class RunList {
      *     the same group
      */
     @Nullable
-    Place find(long id, RunGroup lastFound) {
-        if (!lastFound.holds(id) && !isEmpty() && id < nextId()) {
+    Location find(long id, RunGroup lastFound) {
+        if (!lastFound.contains(id) && !isEmpty() && id < nextId()) {
             walk(chunkForId(id), group -> {
                 if (id >= group.nextId()) {
                     return true;
@@ -194,7 +194,7 @@ final class RunList {
                 return false;
             });
         }
-        return lastFound.holds(id) ? lastFound.place(id) : null;
+        return lastFound.contains(id) ? lastFound.locate(id) : null;
     }
 
     /** Visits the runs of ids in {@code fromId <= id < toId}; runs at the ends are shortened. */
@@ -276,7 +276,7 @@ final class RunList {
         long entry = 0;
         for (long i = 0; i < groups; i++) {
             group.read(in, id, entry);
-            if (!group.isPossible(id, entry)) {
+            if (!group.isValid(id, entry)) {
                 throw new IllegalArgumentException("invalid runs");
             }
             id = group.nextId();
@@ -284,7 +284,7 @@ final class RunList {
             if (group.firstId >= fromId) {
                 addGroup(group);
             } else if (id > fromId) {
-                addCut(group, fromId);
+                addPartial(group, fromId);
             }
         }
     }
@@ -303,7 +303,7 @@ final class RunList {
         }
     }
 
-    private void addCut(RunGroup group, long fromId) {
+    private void addPartial(RunGroup group, long fromId) {
         long k = (fromId - group.firstId) / group.count;
         int skip = (int) (fromId - group.firstId - k * group.count);
         add(fromId, group.count - skip, group.entry + k * group.distance, group.slot + skip);

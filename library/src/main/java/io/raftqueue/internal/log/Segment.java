@@ -21,13 +21,13 @@ final class Segment {
     final String name;
     final long sequence;
     final long capacity;
-    final SparseIndex points = new SparseIndex();
+    final SparseIndex sparseIndex = new SparseIndex();
 
     private volatile long firstIndex;
     private volatile long lastIndex;
     private volatile long end = SegmentHeader.BYTES;
     private volatile long messages;
-    private volatile long forgotten;
+    private volatile long releasedMessages;
 
     @GuardedBy("this")
     private @org.jspecify.annotations.Nullable DiskFile file;
@@ -35,13 +35,13 @@ final class Segment {
     private volatile boolean summarized;
 
     @GuardedBy("this")
-    private int users;
+    private int refCount;
 
     @GuardedBy("this")
     private boolean recentlyUsed;
     /** Whether the file was deleted or permanently closed. */
     @GuardedBy("this")
-    private boolean over;
+    private boolean closed;
 
     Segment(DiskDirectory disk, String name, long sequence, long capacity) {
         this.disk = disk;
@@ -68,16 +68,16 @@ final class Segment {
         return end;
     }
 
-    long room() {
+    long remaining() {
         return capacity - end;
     }
 
-    void added(long index, long bytes) {
+    void recordAppend(long index, long bytes) {
         if (firstIndex == 0) {
             firstIndex = index;
         }
         long start = end;
-        points.add((int) (index - firstIndex), (int) start);
+        sparseIndex.add((int) (index - firstIndex), (int) start);
         end = start + bytes;
         lastIndex = index;
     }
@@ -89,8 +89,8 @@ final class Segment {
     }
 
     /** Removes the entries from {@code index} on; {@code offset} is the beginning of their first record. */
-    void cut(long index, long offset) {
-        points.truncateFrom((int) (index - firstIndex));
+    void truncate(long index, long offset) {
+        sparseIndex.truncateFrom((int) (index - firstIndex));
         end = offset;
         if (index <= firstIndex) {
             firstIndex = 0;
@@ -106,20 +106,20 @@ final class Segment {
     }
 
     /** Adds to {@link #messages()}. Only for the Raft thread and recovery. */
-    void countMessages(long more) {
+    void countMessages(long count) {
         long before = messages;
-        messages = before + more;
+        messages = before + count;
     }
 
     /** Returns the number of messages that may still be needed. */
-    long living() {
-        return messages - forgotten;
+    long liveMessages() {
+        return messages - releasedMessages;
     }
 
     /** Subtracts from {@link #liveMessages()}. Only for the reclaimer and recovery. */
-    void forget(long more) {
-        long before = forgotten;
-        forgotten = before + more;
+    void releaseMessages(long count) {
+        long before = releasedMessages;
+        releasedMessages = before + count;
     }
 
     /** Whether the summary is durable, which seals the segment against further writes. */
@@ -127,28 +127,28 @@ final class Segment {
         return summarized;
     }
 
-    void summarized() {
+    void markSummarized() {
         summarized = true;
     }
 
     /** Whether the file was deleted or permanently closed. */
-    synchronized boolean isOver() {
-        return over;
+    synchronized boolean isClosed() {
+        return closed;
     }
 
     /** Opens the file, until {@link #release()}. Returns false if it was deleted. */
     synchronized boolean acquire() {
-        if (over) {
+        if (closed) {
             return false;
         }
-        users++;
+        refCount++;
         recentlyUsed = true;
         return true;
     }
 
     synchronized void release() {
-        users--;
-        if (users == 0 && (over || summarized)) {
+        refCount--;
+        if (refCount == 0 && (closed || summarized)) {
             closeFile(); // a transfer of a long backlog reads thousands of files
         }
     }
@@ -156,7 +156,7 @@ final class Segment {
     synchronized DiskFile file() throws IOException {
         DiskFile open = file;
         if (open == null) {
-            if (over) {
+            if (closed) {
                 throw new IOException(name + " is closed");
             }
             open = disk.open(name);
@@ -167,7 +167,7 @@ final class Segment {
 
     /** Closes the file if it was not used since the last call. Not for the segment that is being written. */
     synchronized void closeIfIdle() {
-        if (users == 0 && !recentlyUsed) {
+        if (refCount == 0 && !recentlyUsed) {
             closeFile();
         }
         recentlyUsed = false;
@@ -175,18 +175,18 @@ final class Segment {
 
     /** Closes the file permanently, because another process may open the directory next. */
     synchronized void close() {
-        over = true;
+        closed = true;
         closeFile();
     }
 
     /** Unlinks the file immediately. Current readers can finish with the open file. */
     synchronized void delete() throws IOException {
-        if (users > 0) {
+        if (refCount > 0) {
             file(); // a reader may not have opened it yet
         }
-        over = true;
+        closed = true;
         disk.delete(name);
-        if (users == 0) {
+        if (refCount == 0) {
             closeFile();
         }
     }
@@ -201,7 +201,7 @@ final class Segment {
     }
 
     /** Rewrites and fsyncs the bytes from {@code offset} to the end of the last entry. */
-    void writeAgain(long offset) throws IOException {
+    void rewrite(long offset) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(ZEROS.capacity(), end - offset));
         for (long at = offset; at < end; at += bytes.capacity()) {
             bytes.clear().limit((int) Math.min(bytes.capacity(), end - at));

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the records of a segment sequentially. Never reads beyond the segment, even if a length is corrupt. */
 final class SegmentCursor {
-    enum Found {
+    enum ReadResult {
         RECORD,
         /** The end of the records: a zero in place of a version, or no space for a record. */
         END,
@@ -28,57 +28,57 @@ final class SegmentCursor {
     private long recordStart;
     private @Nullable Header header;
     private @Nullable Entry entry;
-    private String why = "";
+    private String failureReason = "";
 
     SegmentCursor(DiskFile file, long position, long limit, Checksum checksum, int bufferBytes) {
         this.file = file;
         this.position = position;
         this.limit = limit;
         this.checksum = checksum;
-        long most = Math.max(RecordFormat.HEADER_BYTES, Math.min(bufferBytes, limit - position));
-        this.buffer = ByteBuffer.allocate((int) most);
+        long bufferSize = Math.max(RecordFormat.HEADER_BYTES, Math.min(bufferBytes, limit - position));
+        this.buffer = ByteBuffer.allocate((int) bufferSize);
         this.buffer.limit(0);
     }
 
     /** Reads the next record, and checks its checksum. */
-    Found next() throws IOException {
-        Found found = nextHeader();
-        if (found != Found.RECORD) {
+    ReadResult next() throws IOException {
+        ReadResult found = nextHeader();
+        if (found != ReadResult.RECORD) {
             return found;
         }
         Header h = header();
         byte[] payload = new byte[h.length()];
         read(ByteBuffer.wrap(payload), recordStart + RecordFormat.HEADER_BYTES);
-        if (checksum.of(headerBytes, RecordFormat.CHECKSUM_AT, payload) != h.checksum()) {
-            why = "the checksum of the record does not match";
+        if (checksum.of(headerBytes, RecordFormat.CHECKSUM_OFFSET, payload) != h.checksum()) {
+            failureReason = "the checksum of the record does not match";
             position = recordStart;
-            return Found.BROKEN;
+            return ReadResult.BROKEN;
         }
         entry = h.entry(payload);
-        return Found.RECORD;
+        return ReadResult.RECORD;
     }
 
     /** Reads the next header, and skips the payload without a check. */
-    Found nextHeader() throws IOException {
+    ReadResult nextHeader() throws IOException {
         recordStart = position;
         entry = null;
         if (limit - position < RecordFormat.HEADER_BYTES) {
-            return Found.END;
+            return ReadResult.END;
         }
         read(ByteBuffer.wrap(headerBytes), position);
         Header h = Header.read(ByteBuffer.wrap(headerBytes), 0);
         header = h;
         if (h.version() == 0) {
-            return Found.END;
+            return ReadResult.END;
         }
-        if (!h.plausible(limit - position)) {
-            why = h.version() != RecordFormat.VERSION
+        if (!h.isPlausible(limit - position)) {
+            failureReason = h.version() != RecordFormat.VERSION
                     ? "record version " + h.version() + " is not known to this release"
                     : "no record begins with these bytes";
-            return Found.BROKEN;
+            return ReadResult.BROKEN;
         }
         position += RecordFormat.HEADER_BYTES + (long) h.length();
-        return Found.RECORD;
+        return ReadResult.RECORD;
     }
 
     private void read(ByteBuffer target, long from) throws IOException {
@@ -128,7 +128,7 @@ final class SegmentCursor {
         return RecordFormat.HEADER_BYTES + (long) header().length();
     }
 
-    String why() {
-        return why;
+    String failureReason() {
+        return failureReason;
     }
 }

@@ -29,7 +29,7 @@ final class SegmentHeader {
 
     private static final long MAGIC = 0x52514C4F47534547L;
     private static final int VERSION = 1;
-    private static final int CHECKSUM_AT = 60;
+    private static final int CHECKSUM_OFFSET = 60;
     private static final String SUFFIX = ".seg";
     private static final int DIGITS = 12;
 
@@ -87,7 +87,7 @@ final class SegmentHeader {
                 .putLong(sequence)
                 .putLong(capacity)
                 .putLong(installedWith);
-        b.putInt(CHECKSUM_AT, checksum.of(b.array(), 0, CHECKSUM_AT));
+        b.putInt(CHECKSUM_OFFSET, checksum.of(b.array(), 0, CHECKSUM_OFFSET));
         return b.clear();
     }
 
@@ -97,18 +97,18 @@ final class SegmentHeader {
      * @param capacity size of the file
      * @param installedWith index of the snapshot with which it was installed, or 0
      */
-    record Checked(long capacity, long installedWith) {}
+    record Validated(long capacity, long installedWith) {}
 
-    static Checked check(Kind kind, DiskDirectory disk, DiskFile file, UUID incarnation, Checksum checksum)
+    static Validated check(Kind kind, DiskDirectory disk, DiskFile file, UUID incarnation, Checksum checksum)
             throws IOException {
         long size = file.size();
         if (size < BYTES) {
-            throw damaged(disk, file, 0, "it has " + size + " bytes, fewer than a segment's header");
+            throw corruption(disk, file, 0, "it has " + size + " bytes, fewer than a segment's header");
         }
         ByteBuffer b = ByteBuffer.allocate(BYTES);
         file.readFully(b, 0);
         if (b.getLong(0) != MAGIC) {
-            throw damaged(disk, file, 0, "it does not begin as a segment does");
+            throw corruption(disk, file, 0, "it does not begin as a segment does");
         }
         if (b.getInt(8) > VERSION) {
             throw new WrongDirectoryException(disk.path() + "/" + file.name() + " has segment format " + b.getInt(8)
@@ -116,13 +116,13 @@ final class SegmentHeader {
         }
         UUID owner = new UUID(b.getLong(16), b.getLong(24));
         if (!owner.equals(incarnation)) {
-            throw damaged(disk, file, 16, "it belongs to data directory " + owner + ", this one is " + incarnation);
+            throw corruption(disk, file, 16, "it belongs to data directory " + owner + ", this one is " + incarnation);
         }
-        if (b.getInt(CHECKSUM_AT) != checksum.of(Arrays.copyOf(b.array(), CHECKSUM_AT), 0, CHECKSUM_AT)) {
-            throw damaged(disk, file, 0, "the checksum of its header does not match");
+        if (b.getInt(CHECKSUM_OFFSET) != checksum.of(Arrays.copyOf(b.array(), CHECKSUM_OFFSET), 0, CHECKSUM_OFFSET)) {
+            throw corruption(disk, file, 0, "the checksum of its header does not match");
         }
         if (b.getInt(12) != kind.code || b.getLong(32) != sequenceOf(kind, file.name(), SUFFIX)) {
-            throw damaged(
+            throw corruption(
                     disk,
                     file,
                     32,
@@ -131,12 +131,12 @@ final class SegmentHeader {
                             + ": files were swapped");
         }
         if (b.getLong(40) != size) {
-            throw damaged(disk, file, 40, "it was made with " + b.getLong(40) + " bytes and has " + size);
+            throw corruption(disk, file, 40, "it was made with " + b.getLong(40) + " bytes and has " + size);
         }
-        return new Checked(size, b.getLong(48));
+        return new Validated(size, b.getLong(48));
     }
 
-    private static DamagedLogException damaged(DiskDirectory disk, DiskFile file, long offset, String what) {
-        return new DamagedLogException(disk, file.name(), offset, what);
+    private static CorruptLogException corruption(DiskDirectory disk, DiskFile file, long offset, String reason) {
+        return new CorruptLogException(disk, file.name(), offset, reason);
     }
 }

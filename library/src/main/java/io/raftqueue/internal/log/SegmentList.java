@@ -20,43 +20,43 @@ final class SegmentList {
     @GuardedBy("this")
     private final Set<Segment> toDelete = new HashSet<>();
 
-    private volatile Snapshot now = new Snapshot(new Segment[0], 0);
+    private volatile Snapshot current = new Snapshot(new Segment[0], 0);
 
     Segment[] all() {
-        return now.segments;
+        return current.segments;
     }
 
     Segment active() {
-        Segment[] segments = now.segments;
+        Segment[] segments = current.segments;
         return segments[segments.length - 1];
     }
 
     synchronized void add(Segment segment) {
-        List<Segment> more = new ArrayList<>(Arrays.asList(now.segments));
-        more.add(segment);
-        change(more);
+        List<Segment> updated = new ArrayList<>(Arrays.asList(current.segments));
+        updated.add(segment);
+        update(updated);
     }
 
     synchronized void remove(Segment segment) {
-        List<Segment> fewer = new ArrayList<>(Arrays.asList(now.segments));
-        fewer.remove(segment);
+        List<Segment> remaining = new ArrayList<>(Arrays.asList(current.segments));
+        remaining.remove(segment);
         toDelete.remove(segment);
-        change(fewer);
+        update(remaining);
     }
 
     synchronized void replaceAll(Segment only) {
         toDelete.clear();
-        change(List.of(only));
+        update(List.of(only));
     }
 
     /** Marks segments that will be deleted. The log begins after them now, but they can still be read. */
     synchronized void markForDeletion(List<Segment> segments) {
         toDelete.addAll(segments);
-        change(Arrays.asList(now.segments));
+        update(Arrays.asList(current.segments));
     }
 
     @GuardedBy("this")
-    private void change(List<Segment> next) {
+    private void update(List<Segment> next) {
         int contiguous = next.size() - 1;
         while (contiguous > 0) {
             Segment later = next.get(contiguous);
@@ -68,12 +68,12 @@ final class SegmentList {
             }
             contiguous--;
         }
-        now = new Snapshot(next.toArray(new Segment[0]), contiguous);
+        current = new Snapshot(next.toArray(new Segment[0]), contiguous);
     }
 
     @Nullable
-    Segment holding(long index) {
-        Segment[] segments = now.segments;
+    Segment containing(long index) {
+        Segment[] segments = current.segments;
         int low = 0;
         int high = segments.length - 1;
         while (low <= high) {
@@ -92,7 +92,7 @@ final class SegmentList {
 
     @Nullable
     Segment after(Segment segment) {
-        Segment[] segments = now.segments;
+        Segment[] segments = current.segments;
         Segment next = null;
         for (int i = segments.length - 1; i >= 0 && segments[i].sequence > segment.sequence; i--) {
             next = segments[i];
@@ -102,7 +102,7 @@ final class SegmentList {
 
     /** Returns the first entry after the last gap, or 0 if there are no entries. */
     long firstContiguous() {
-        Snapshot snapshot = now;
+        Snapshot snapshot = current;
         return snapshot.segments.length == 0 ? 0 : snapshot.segments[snapshot.contiguous].firstIndex();
     }
 }

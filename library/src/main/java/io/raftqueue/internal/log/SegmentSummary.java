@@ -45,7 +45,7 @@ final class SegmentSummary {
                 .putVarint(segment.messages());
         terms.write(out, first, segment.lastIndex());
         internal.write(out, first, segment.lastIndex());
-        segment.points.write(out);
+        segment.sparseIndex.write(out);
         runs.accept(out);
         out.putInt(0);
         byte[] bytes = out.toByteArray();
@@ -81,7 +81,7 @@ final class SegmentSummary {
             segment.countMessages(RunList.varint(in) - segment.messages());
             terms.read(in, first);
             internal.read(in, first);
-            return segment.points.read(in, entries, end) ? in : null;
+            return segment.sparseIndex.read(in, entries, end) ? in : null;
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             return null; // the checksum matches, but the content is invalid
         }

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /** Extra space for record headers and the unused end of a segment. */
-    private static final long SLACK = 64 << 10;
+    private static final long SLACK_BYTES = 64 << 10;
 
-    private final LogParts parts;
+    private final LogComponents parts;
     private final FailureGate gate;
     private final TermAndVote state;
     private final LogWriter writer;
@@ -37,7 +37,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     private volatile long lastTime;
     private @Nullable IncomingSnapshot incoming;
 
-    SegmentedLog(LogParts parts, @Nullable UUID cluster) {
+    SegmentedLog(LogComponents parts, @Nullable UUID cluster) {
         this.parts = parts;
         this.cluster = cluster;
         this.gate = parts.gate;
@@ -52,7 +52,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         try {
             UUID incarnation = identity.incarnation();
             return new SegmentedLog(
-                    Reserve.useAtStart(disk, () -> new LogParts(disk, incarnation, options, bodies, background)),
+                    DiskReserve.useAtStart(
+                            disk, () -> new LogComponents(disk, incarnation, options, bodies, background)),
                     identity.clusterId());
         } catch (DiskFullException e) {
             throw new NoSpaceException(
@@ -109,25 +110,25 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             throw new IllegalArgumentException("entries " + from + " to " + to + " were requested, the log holds "
                     + firstIndex() + " to " + lastIndex());
         }
-        return ofOwnCluster(found);
+        return withCurrentClusterId(found);
     }
 
     /**
      * Rewrites configurations from before {@link DataDirectory#beginGeneration} with the current cluster id. Joining
      * nodes would otherwise read the old id and conclude that they belong to another cluster.
      */
-    private List<Entry> ofOwnCluster(List<Entry> entries) {
-        List<Entry> shown = entries;
+    private List<Entry> withCurrentClusterId(List<Entry> entries) {
+        List<Entry> rewritten = entries;
         for (int i = 0; cluster != null && i < entries.size(); i++) {
             Entry entry = entries.get(i);
             byte[] payload =
-                    entry.internal() ? InternalEntryCodec.inCluster(cluster, entry.payload()) : entry.payload();
+                    entry.internal() ? InternalEntryCodec.withClusterId(cluster, entry.payload()) : entry.payload();
             if (payload != entry.payload()) {
-                shown = shown == entries ? new ArrayList<>(entries) : shown;
-                shown.set(i, new Entry(entry.index(), entry.term(), true, entry.time(), payload));
+                rewritten = rewritten == entries ? new ArrayList<>(entries) : rewritten;
+                rewritten.set(i, new Entry(entry.index(), entry.term(), true, entry.time(), payload));
             }
         }
-        return shown;
+        return rewritten;
     }
 
     @Override
@@ -140,9 +141,10 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     @Override
-    public boolean roomFor(long bytes) {
-        long needed = bytes + SLACK;
-        return !writer.lacksRoom() && (parts.segments.active().room() >= needed || parts.preallocation.roomFor(needed));
+    public boolean hasSpaceFor(long bytes) {
+        long needed = bytes + SLACK_BYTES;
+        return !writer.isDiskFull()
+                && (parts.segments.active().remaining() >= needed || parts.preallocation.hasSpaceFor(needed));
     }
 
     @Override
@@ -203,14 +205,14 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         parts.tail.truncateFrom(index);
         parts.terms.truncateFrom(index);
         parts.internal.truncateFrom(index);
-        parts.reader.forget();
+        parts.reader.invalidateCache();
         Entry last = entry(index - 1);
         lastTime = last == null ? parts.snapshots.newest().snapshot().clusterTime() : last.time();
     }
 
     /** Records that the entries up to this index are committed, on this member or elsewhere. Does not block. */
     public void committed(long index) {
-        parts.mark.committed(index);
+        parts.watermark.committed(index);
     }
 
     @Override
@@ -262,8 +264,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /** Like {@link #body}, but returns null if the read might be slow. For threads that must not block. */
-    public byte @Nullable [] bodyAtHand(long queueUid, long id) {
-        return parts.bodies.bodyAtHand(queueUid, id);
+    public byte @Nullable [] cachedBody(long queueUid, long id) {
+        return parts.bodies.cachedBody(queueUid, id);
     }
 
     public @Nullable StoredSnapshot snapshot() {
@@ -271,10 +273,10 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     private SnapshotFile newestSnapshot() {
-        SnapshotFile newest = parts.snapshots.whole();
+        SnapshotFile newest = parts.snapshots.newestWithState();
         byte[] members = newest.snapshot().configuration();
-        byte[] shown = cluster == null ? members : InternalEntryCodec.inCluster(cluster, members);
-        return shown == members ? newest : newest.withConfiguration(shown);
+        byte[] rewritten = cluster == null ? members : InternalEntryCodec.withClusterId(cluster, members);
+        return rewritten == members ? newest : newest.withConfiguration(rewritten);
     }
 
     /**
@@ -300,7 +302,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     public boolean snapshotWouldFreeSpace() {
         Segment[] segments = parts.segments.all();
         // Segments with only takes have no messages, so they can be deleted after the next snapshot.
-        boolean needed = parts.preallocation.lacksRoom()
+        boolean needed = parts.preallocation.lowOnSpace()
                 && segments.length > 1
                 && segments[segments.length - 2].lastIndex() >= snapshotIndex();
         return needed
@@ -310,7 +312,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     /**
      * Frees disk space: deletes files that are no longer needed and compacts those with few live messages. Call it
      * every few seconds from a background thread. A removed message stays readable for at least one such interval, or,
-     * if the {@linkplain #isScarce disk is nearly full}, until all members have the next snapshot.
+     * if the {@linkplain #isLowOnSpace disk is nearly full}, until all members have the next snapshot.
      */
     public void reclaim() {
         reclaim(Set.of());
@@ -322,22 +324,22 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /** Whether the disk may be full within seconds, so that {@link #reclaim()} is needed more often. */
-    public boolean isScarce(DiskFigures disk) {
-        return reclaimer.isScarce(disk.usableBytes() - disk.watermarkBytes());
+    public boolean isLowOnSpace(DiskStats disk) {
+        return reclaimer.isLowOnSpace(disk.usableBytes() - disk.watermarkBytes());
     }
 
     /**
      * Retains the entries from this index on for lagging members, up to {@link LogOptions#retainedBytes()}.
      * Thread-safe.
      */
-    public void keepFrom(long index) {
-        reclaimer.keepFrom(index);
+    public void retainFrom(long index) {
+        reclaimer.retainFrom(index);
     }
 
     /** Whether the bodies of all these messages are readable. Callable from any thread. */
     public boolean holds(MessageRange messages) {
         gate.check();
-        return parts.messages.holds(messages);
+        return parts.messages.contains(messages);
     }
 
     /**
@@ -354,7 +356,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
                 return null;
             }
             OutgoingSnapshot source = new OutgoingSnapshot(parts, reclaimer, newest, taken);
-            reclaimer.begins(source);
+            reclaimer.register(source);
             // If it is still the newest one, none of its messages were reclaimed yet.
             if (snapshotIndex() == newest.snapshot().index()) {
                 return source;
@@ -371,32 +373,32 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
             unfinished.close();
         }
         IncomingSnapshot next =
-                new IncomingSnapshot(parts, reclaimer::endTransfers, snapshot -> lastTime = snapshot.clusterTime());
+                new IncomingSnapshot(parts, reclaimer::abortTransfers, snapshot -> lastTime = snapshot.clusterTime());
         incoming = next;
         return next;
     }
 
     /** Returns the clock checkpoint written before this member last stopped, or null. */
-    public @Nullable ClockNote clock() {
-        return parts.noted;
+    public @Nullable ClockCheckpoint clock() {
+        return parts.recoveredClock;
     }
 
     /** Writes a clock checkpoint without fsync. Must not be called concurrently. */
-    public void noteClock(ClockNote note) {
+    public void saveClock(ClockCheckpoint checkpoint) {
         gate.check();
         try {
-            parts.clock.write(note);
+            parts.clock.write(checkpoint);
         } catch (IOException e) {
             throw gate.fail("saving the clock checkpoint", e);
         }
     }
 
     /** Writes and fsyncs a clock checkpoint. */
-    public void noteClockForGood(ClockNote note) {
+    public void saveClockDurably(ClockCheckpoint checkpoint) {
         if (gate.cause() != null || gate.isClosed()) {
             return; // the log has already failed or been closed
         }
-        noteClock(note);
+        saveClock(checkpoint);
         try {
             parts.clock.force();
         } catch (IOException e) {
@@ -417,7 +419,7 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     }
 
     /** Deletes the {@link RestoredFile} marker. */
-    public void forgetRestored() {
+    public void clearRestoredMarker() {
         try {
             parts.disk.delete(RestoredFile.NAME);
         } catch (IOException e) {
@@ -454,11 +456,11 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return parts.options;
     }
 
-    public DiskFigures disk() {
+    public DiskStats disk() {
         try {
             long total = parts.disk.totalBytes();
             long watermark = parts.options.watermarkOf(total) + parts.reserve.missingBytes();
-            return new DiskFigures(parts.disk.usableBytes(), watermark);
+            return new DiskStats(parts.disk.usableBytes(), watermark);
         } catch (IOException e) {
             throw gate.fail("checking the free space", e);
         }

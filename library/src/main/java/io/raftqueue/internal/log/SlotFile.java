@@ -23,20 +23,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class SlotFile implements AutoCloseable {
     static final int SLOT_BYTES = 4096;
-    private static final int HEAD = 16;
+    private static final int HEADER_BYTES = 16;
 
     private final DiskFile file;
     private final int magic;
     private final Checksum checksum;
-    private long number;
+    private long sequence;
     private int primary;
     private byte[] content;
 
-    private SlotFile(DiskFile file, int magic, Checksum checksum, long number, int primary, byte[] content) {
+    private SlotFile(DiskFile file, int magic, Checksum checksum, long sequence, int primary, byte[] content) {
         this.file = file;
         this.magic = magic;
         this.checksum = checksum;
-        this.number = number;
+        this.sequence = sequence;
         this.primary = primary;
         this.content = content;
     }
@@ -69,17 +69,17 @@ final class SlotFile implements AutoCloseable {
             both.clear();
             SlotFile best = null;
             for (int slot = 0; slot < 2; slot++) {
-                refuseNewer(disk, name, both.getInt(slot * SLOT_BYTES), magic);
+                rejectNewerFormat(disk, name, both.getInt(slot * SLOT_BYTES), magic);
                 SlotFile found = decode(file, both.array(), slot, magic, checksum);
-                if (found != null && (best == null || found.number > best.number)) {
+                if (found != null && (best == null || found.sequence > best.sequence)) {
                     best = found;
                 }
             }
             if (best == null) {
-                throw new DamagedLogException(disk, name, 0, "neither of its two copies can be read");
+                throw new CorruptLogException(disk, name, 0, "neither of its two copies can be read");
             }
             // This copy may exist only in the page cache. If its fsync failed, only a new write makes it durable.
-            best.put(best.number, best.content, best.primary);
+            best.put(best.sequence, best.content, best.primary);
             opened = true;
             return best;
         } finally {
@@ -89,7 +89,7 @@ final class SlotFile implements AutoCloseable {
         }
     }
 
-    private static void refuseNewer(DiskDirectory disk, String name, int found, int magic) {
+    private static void rejectNewerFormat(DiskDirectory disk, String name, int found, int magic) {
         if ((found & ~0xFF) == (magic & ~0xFF) && (found & 0xFF) > (magic & 0xFF)) {
             throw new WrongDirectoryException(disk.path() + "/" + name + " has format " + (found & 0xFF)
                     + ", this release reads up to " + (magic & 0xFF)
@@ -101,23 +101,23 @@ final class SlotFile implements AutoCloseable {
         ByteBuffer both = ByteBuffer.wrap(bytes);
         int at = slot * SLOT_BYTES;
         int length = both.getInt(at + 12);
-        if (both.getInt(at) != magic || length < 0 || length > SLOT_BYTES - HEAD - 4) {
+        if (both.getInt(at) != magic || length < 0 || length > SLOT_BYTES - HEADER_BYTES - 4) {
             return null;
         }
-        if (both.getInt(at + HEAD + length) != checksum.of(bytes, at, HEAD + length)) {
+        if (both.getInt(at + HEADER_BYTES + length) != checksum.of(bytes, at, HEADER_BYTES + length)) {
             return null;
         }
-        byte[] content = Arrays.copyOfRange(bytes, at + HEAD, at + HEAD + length);
+        byte[] content = Arrays.copyOfRange(bytes, at + HEADER_BYTES, at + HEADER_BYTES + length);
         return new SlotFile(file, magic, checksum, both.getLong(at + 4), slot, content);
     }
 
-    private static byte[] encode(int magic, long number, byte[] content, Checksum checksum) {
-        if (content.length > SLOT_BYTES - HEAD - 4) {
+    private static byte[] encode(int magic, long sequence, byte[] content, Checksum checksum) {
+        if (content.length > SLOT_BYTES - HEADER_BYTES - 4) {
             throw new IllegalArgumentException("a record of " + content.length + " bytes does not fit into its slot");
         }
-        ByteBuffer b = ByteBuffer.allocate(HEAD + content.length + 4);
-        b.putInt(magic).putLong(number).putInt(content.length).put(content);
-        b.putInt(checksum.of(b.array(), 0, HEAD + content.length));
+        ByteBuffer b = ByteBuffer.allocate(HEADER_BYTES + content.length + 4);
+        b.putInt(magic).putLong(sequence).putInt(content.length).put(content);
+        b.putInt(checksum.of(b.array(), 0, HEADER_BYTES + content.length));
         return b.array();
     }
 
@@ -127,15 +127,15 @@ final class SlotFile implements AutoCloseable {
 
     /** Durably replaces the record. */
     void write(byte[] newContent) throws IOException {
-        put(number + 1, newContent.clone(), 1 - primary);
+        put(sequence + 1, newContent.clone(), 1 - primary);
     }
 
     /** Writes and fsyncs one copy, then writes the other. */
-    private void put(long newNumber, byte[] newContent, int target) throws IOException {
-        byte[] slot = encode(magic, newNumber, newContent, checksum);
+    private void put(long newSequence, byte[] newContent, int target) throws IOException {
+        byte[] slot = encode(magic, newSequence, newContent, checksum);
         file.writeFully(ByteBuffer.wrap(slot), (long) target * SLOT_BYTES);
         file.force();
-        number = newNumber;
+        sequence = newSequence;
         primary = target;
         content = newContent;
         file.writeFully(ByteBuffer.wrap(slot), (1L - target) * SLOT_BYTES);

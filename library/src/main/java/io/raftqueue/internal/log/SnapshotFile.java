@@ -37,17 +37,17 @@ record SnapshotFile(
     private static final long MAGIC = 0x5251534E41500001L;
     private static final String PREFIX = "snapshot-";
     private static final String SUFFIX = ".snap";
-    private static final int LONGEST = 1 << 30;
+    private static final int MAX_FILE_BYTES = 1 << 30;
     /** The largest index in a file name: see {@link #indexOf}. */
-    private static final long HIGHEST = 999_999_999_999_999_999L;
+    private static final long MAX_INDEX = 999_999_999_999_999_999L;
 
-    private static final int STATE_AT = 64;
+    private static final int STATE_OFFSET = 64;
 
     /** The waiting messages of one queue: {@code head <= id < next}. */
     record LiveQueue(long uid, long head, long next) {}
 
     /** A field with an invalid value, and its offset in the file. */
-    record Impossible(long offset, String what) {}
+    record InvalidField(long offset, String description) {}
 
     static final SnapshotFile NONE =
             new SnapshotFile(new StoredSnapshot(0, 0, 0, new byte[0], new byte[0]), 0, 0, 1, List.of(), new byte[1]);
@@ -73,7 +73,7 @@ record SnapshotFile(
     /** Encodes the file as chunks, to avoid copying the state, which may be a large part of the heap. */
     List<byte[]> encode(Checksum checksum) {
         int stateBytes = snapshot.state().length;
-        WireWriter head = new WireWriter(STATE_AT + Integer.BYTES);
+        WireWriter head = new WireWriter(STATE_OFFSET + Integer.BYTES);
         head.putLong(MAGIC).putLong(0);
         head.putLong(snapshot.index()).putLong(snapshot.term()).putLong(snapshot.clusterTime());
         head.putLong(logStart).putLong(firstSegment).putLong(runsFrom);
@@ -81,16 +81,16 @@ record SnapshotFile(
         WireWriter tail = new WireWriter(256 + runs.length);
         writeRest(tail);
         tail.putBytes(runs).putInt(0);
-        List<byte[]> pieces = List.of(head.toByteArray(), snapshot.state(), tail.toByteArray());
-        byte[] last = pieces.get(2);
+        List<byte[]> chunks = List.of(head.toByteArray(), snapshot.state(), tail.toByteArray());
+        byte[] last = chunks.get(2);
         long length = (long) head.size() + stateBytes + last.length;
-        ByteBuffer.wrap(pieces.get(0)).putLong(8, length);
+        ByteBuffer.wrap(chunks.get(0)).putLong(8, length);
         CRC32C crc = checksum.start();
-        crc.update(pieces.get(0));
-        crc.update(pieces.get(1));
+        crc.update(chunks.get(0));
+        crc.update(chunks.get(1));
         crc.update(last, 0, last.length - Integer.BYTES);
         ByteBuffer.wrap(last).putInt(last.length - Integer.BYTES, (int) crc.getValue());
-        return pieces;
+        return chunks;
     }
 
     /** Writes the state, the configuration and the queues in the layout shared with transfers. */
@@ -109,9 +109,9 @@ record SnapshotFile(
 
     /** Returns a copy with another encoded configuration. */
     SnapshotFile withConfiguration(byte[] members) {
-        var same = new StoredSnapshot(
+        var copy = new StoredSnapshot(
                 snapshot.index(), snapshot.term(), snapshot.clusterTime(), snapshot.state(), members);
-        return new SnapshotFile(same, logStart, firstSegment, runsFrom, queues, runs);
+        return new SnapshotFile(copy, logStart, firstSegment, runsFrom, queues, runs);
     }
 
     /** Returns a copy without the state, which may be large. */
@@ -131,53 +131,53 @@ record SnapshotFile(
     }
 
     static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum) throws IOException {
-        ByteBuffer head = ByteBuffer.allocate(STATE_AT + Integer.BYTES);
+        ByteBuffer head = ByteBuffer.allocate(STATE_OFFSET + Integer.BYTES);
         byte[] state = new byte[0];
         ByteBuffer rest = ByteBuffer.allocate(0);
-        boolean whole = false;
+        boolean intact = false;
         try (DiskFile file = disk.open(name)) {
             long length = file.size();
-            if (length > LONGEST) {
-                throw damaged(disk, name, "it is " + length + " bytes long", null);
+            if (length > MAX_FILE_BYTES) {
+                throw corruption(disk, name, "it is " + length + " bytes long", null);
             }
             file.readFully(head.limit((int) Math.min(length, head.capacity())), 0);
             if (length >= 8 && head.getLong(0) >>> 8 == MAGIC >>> 8 && head.getLong(0) > MAGIC) {
                 throw new WrongDirectoryException(disk.path() + "/" + name + " has format " + (head.getLong(0) & 0xFF)
                         + ", this release reads up to 1: start the release that wrote it, or a newer one");
             }
-            long behind = length - head.capacity() - Integer.BYTES;
+            long remaining = length - head.capacity() - Integer.BYTES;
             if (length >= 80 && head.getLong(0) == MAGIC && head.getLong(8) == length) {
-                int stateBytes = head.getInt(STATE_AT);
+                int stateBytes = head.getInt(STATE_OFFSET);
                 if (stateBytes >= 0
-                        && stateBytes <= behind) { // read separately to avoid copying it, as it may be large
+                        && stateBytes <= remaining) { // read separately to avoid copying it, as it may be large
                     state = new byte[stateBytes];
                     file.readFully(ByteBuffer.wrap(state), head.capacity());
                     rest = ByteBuffer.allocate((int) (length - head.capacity() - stateBytes));
                     file.readFully(rest, (long) head.capacity() + stateBytes);
-                    whole = isWhole(checksum, head.array(), state, rest);
+                    intact = checksumMatches(checksum, head.array(), state, rest);
                 }
             }
         }
-        if (!whole) {
-            throw damaged(disk, name, "its checksum does not match", null);
+        if (!intact) {
+            throw corruption(disk, name, "its checksum does not match", null);
         }
         SnapshotFile found;
         try {
             found = decode(head.position(16), state, rest.flip().limit(rest.capacity() - Integer.BYTES));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw damaged(disk, name, "its content does not fit its checksum", e);
+            throw corruption(disk, name, "its content does not fit its checksum", e);
         }
-        Impossible impossible = found.impossible();
-        if (impossible != null) {
-            throw new DamagedLogException(disk, name, impossible.offset(), impossible.what() + " cannot be");
+        InvalidField invalid = found.findInvalidField();
+        if (invalid != null) {
+            throw new CorruptLogException(disk, name, invalid.offset(), invalid.description() + " cannot be");
         }
         if (!fileName(found.snapshot.index()).equals(name)) {
-            throw damaged(disk, name, "it was written as " + fileName(found.snapshot.index()), null);
+            throw corruption(disk, name, "it was written as " + fileName(found.snapshot.index()), null);
         }
         return found;
     }
 
-    private static boolean isWhole(Checksum checksum, byte[] head, byte[] state, ByteBuffer rest) {
+    private static boolean checksumMatches(Checksum checksum, byte[] head, byte[] state, ByteBuffer rest) {
         int end = rest.capacity() - Integer.BYTES;
         CRC32C crc = checksum.start();
         crc.update(head);
@@ -188,38 +188,38 @@ record SnapshotFile(
 
     /** Returns the first invalid value, or null if there is none. The runs are checked when they are restored. */
     @Nullable
-    Impossible impossible() {
+    InvalidField findInvalidField() {
         long index = snapshot.index();
-        if (index <= 0 || index > HIGHEST) {
-            return new Impossible(16, "index " + index);
+        if (index <= 0 || index > MAX_INDEX) {
+            return new InvalidField(16, "index " + index);
         }
         if (snapshot.term() < 0) {
-            return new Impossible(24, "term " + snapshot.term());
+            return new InvalidField(24, "term " + snapshot.term());
         }
         if (snapshot.clusterTime() < 0) {
-            return new Impossible(32, "cluster time " + snapshot.clusterTime());
+            return new InvalidField(32, "cluster time " + snapshot.clusterTime());
         }
         if (logStart < 0 || logStart > index) {
-            return new Impossible(40, "a log that begins after entry " + logStart + " and reaches entry " + index);
+            return new InvalidField(40, "a log that begins after entry " + logStart + " and reaches entry " + index);
         }
-        if (firstSegment < 0 || firstSegment > HIGHEST) {
-            return new Impossible(48, "first segment " + firstSegment);
+        if (firstSegment < 0 || firstSegment > MAX_INDEX) {
+            return new InvalidField(48, "first segment " + firstSegment);
         }
         if (runsFrom <= logStart || runsFrom > index + 1) {
-            return new Impossible(56, "runs from entry " + runsFrom + " of " + (logStart + 1) + " to " + index);
+            return new InvalidField(56, "runs from entry " + runsFrom + " of " + (logStart + 1) + " to " + index);
         }
-        return impossibleQueue();
+        return findInvalidQueue();
     }
 
-    private @Nullable Impossible impossibleQueue() {
-        long at = STATE_AT + 12L + snapshot.state().length + snapshot.configuration().length;
+    private @Nullable InvalidField findInvalidQueue() {
+        long at = STATE_OFFSET + 12L + snapshot.state().length + snapshot.configuration().length;
         long waiting = 0;
         for (int i = 0; i < queues.size(); i++) {
             LiveQueue queue = queues.get(i);
             boolean ascending = i == 0 || queue.uid() > queues.get(i - 1).uid();
             waiting += queue.next() - queue.head();
             if (!ascending || queue.head() < 0 || queue.next() < queue.head() || waiting < 0) {
-                return new Impossible(
+                return new InvalidField(
                         at + 24L * i,
                         "queue " + queue.uid() + " with messages " + queue.head() + " to " + (queue.next() - 1));
             }
@@ -269,8 +269,8 @@ record SnapshotFile(
         return queues;
     }
 
-    private static DamagedLogException damaged(
-            DiskDirectory disk, String name, String what, @Nullable Throwable cause) {
-        return new DamagedLogException(disk.path(), name, 0, what, cause);
+    private static CorruptLogException corruption(
+            DiskDirectory disk, String name, String description, @Nullable Throwable cause) {
+        return new CorruptLogException(disk.path(), name, 0, description, cause);
     }
 }

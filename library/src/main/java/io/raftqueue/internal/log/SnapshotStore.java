@@ -16,7 +16,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * summaries of full segments), the snapshot file, and the directory. Only then may older data be deleted.
  */
 final class SnapshotStore {
-    private final LogParts parts;
+    private final LogComponents parts;
 
     /** The lock to publish, install, copy or delete files. */
     final ReentrantLock publishing = new ReentrantLock();
@@ -24,12 +24,12 @@ final class SnapshotStore {
     /** The newest snapshot without its state. */
     private volatile SnapshotFile newest;
     /** The newest snapshot with its state, until memory runs low. */
-    private volatile SoftReference<SnapshotFile> whole;
+    private volatile SoftReference<SnapshotFile> newestWithState;
 
-    SnapshotStore(LogParts parts, SnapshotFile newest) {
+    SnapshotStore(LogComponents parts, SnapshotFile newest) {
         this.parts = parts;
         this.newest = newest.withoutState();
-        this.whole = new SoftReference<>(newest);
+        this.newestWithState = new SoftReference<>(newest);
     }
 
     /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
@@ -53,13 +53,13 @@ final class SnapshotStore {
 
     /** Returns the newest snapshot with its state, reading the file if the state is no longer cached. */
     @SuppressWarnings("ReferenceEquality") // whether a newer one was published meanwhile
-    SnapshotFile whole() {
+    SnapshotFile newestWithState() {
         while (true) {
-            SnapshotFile cached = whole.get();
-            SnapshotFile known = newest;
-            long index = known.snapshot().index();
+            SnapshotFile cached = newestWithState.get();
+            SnapshotFile current = newest;
+            long index = current.snapshot().index();
             if (cached != null || index == 0) {
-                return cached == null ? known : cached;
+                return cached == null ? current : cached;
             }
             try {
                 SnapshotFile read = SnapshotFile.read(parts.disk, SnapshotFile.fileName(index), parts.checksum);
@@ -95,7 +95,7 @@ final class SnapshotStore {
                     runsFrom,
                     draft.live(),
                     runs.toByteArray()));
-            parts.messages.published(draft);
+            parts.messages.onSnapshotPublished(draft);
         } catch (DiskFullException e) {
             throw new NoSpaceException(
                     "not enough disk space for a snapshot in " + parts.disk.path() + " (" + e.getMessage()
@@ -113,7 +113,7 @@ final class SnapshotStore {
     private long summarize(long index) throws IOException {
         long runsFrom = newest.logStart() + 1;
         List<Segment> written = new ArrayList<>();
-        for (Segment segment : parts.writer.fullUntil(index)) {
+        for (Segment segment : parts.writer.fullSegmentsUpTo(index)) {
             if (!segment.isSummarized()) {
                 byte[] summary = SegmentSummary.encode(
                         segment,
@@ -121,14 +121,14 @@ final class SnapshotStore {
                         parts.internal,
                         parts.checksum,
                         out -> parts.messages.writeRuns(out, segment.firstIndex(), segment.lastIndex()));
-                writeForced(SegmentSummary.fileName(segment), List.of(summary));
+                writeDurably(SegmentSummary.fileName(segment), List.of(summary));
                 written.add(segment);
             }
             runsFrom = segment.lastIndex() + 1;
         }
         if (!written.isEmpty()) {
             parts.disk.sync();
-            written.forEach(Segment::summarized); // only now, because the directory fsync may fail on a full disk
+            written.forEach(Segment::markSummarized); // only now, because the directory fsync may fail on a full disk
         }
         return Math.max(runsFrom, newest.runsFrom());
     }
@@ -139,10 +139,10 @@ final class SnapshotStore {
      */
     void put(SnapshotFile file) throws IOException {
         String old = SnapshotFile.fileName(newest.snapshot().index());
-        writeForced(SnapshotFile.fileName(file.snapshot().index()), file.encode(parts.checksum));
+        writeDurably(SnapshotFile.fileName(file.snapshot().index()), file.encode(parts.checksum));
         try {
             parts.disk.sync();
-            whole = new SoftReference<>(file);
+            newestWithState = new SoftReference<>(file);
             newest = file.withoutState();
             parts.disk.delete(old);
         } catch (DiskFullException e) {
@@ -150,13 +150,13 @@ final class SnapshotStore {
         }
     }
 
-    private void writeForced(String name, List<byte[]> bytes) throws IOException {
+    private void writeDurably(String name, List<byte[]> bytes) throws IOException {
         String temporary = name + DataDirectory.TEMPORARY;
         try {
             writeTemporary(temporary, bytes);
         } catch (DiskFullException full) {
             parts.disk.delete(temporary);
-            if (!parts.reserve.giveUp(full)) {
+            if (!parts.reserve.release(full)) {
                 throw full;
             }
             writeTemporary(temporary, bytes);
@@ -164,15 +164,15 @@ final class SnapshotStore {
         parts.disk.rename(temporary, name);
     }
 
-    private void writeTemporary(String temporary, List<byte[]> pieces) throws IOException {
-        Preallocation.requireRoom(
-                parts.disk, pieces.stream().mapToLong(piece -> piece.length).sum());
+    private void writeTemporary(String temporary, List<byte[]> chunks) throws IOException {
+        SegmentPreallocator.requireFreeSpace(
+                parts.disk, chunks.stream().mapToLong(chunk -> chunk.length).sum());
         parts.disk.delete(temporary);
         try (DiskFile file = parts.disk.create(temporary)) {
             long at = 0;
-            for (byte[] piece : pieces) {
-                file.writeFully(ByteBuffer.wrap(piece), at);
-                at += piece.length;
+            for (byte[] chunk : chunks) {
+                file.writeFully(ByteBuffer.wrap(chunk), at);
+                at += chunk.length;
             }
             file.force();
         }

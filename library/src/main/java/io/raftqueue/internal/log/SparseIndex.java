@@ -35,7 +35,7 @@ final class SparseIndex {
     }
 
     /** The nearest known record at or before {@code ordinal}: ordinal in the upper half, offset in the lower. */
-    synchronized long before(int ordinal) {
+    synchronized long floor(int ordinal) {
         int found = Arrays.binarySearch(entry, 0, size, ordinal);
         int i = found >= 0 ? found : -found - 2;
         return (long) entry[i] << 32 | offset[i];
@@ -62,13 +62,17 @@ final class SparseIndex {
         long ordinal = 0;
         long at = 0;
         for (long i = 0; i < count; i++) {
-            long more = RunList.varint(in);
-            long further = RunList.varint(in);
-            if (more < 0 || more >= entries - ordinal || further < 0 || further >= end - at || (i > 0 && more == 0)) {
+            long ordinalDelta = RunList.varint(in);
+            long offsetDelta = RunList.varint(in);
+            if (ordinalDelta < 0
+                    || ordinalDelta >= entries - ordinal
+                    || offsetDelta < 0
+                    || offsetDelta >= end - at
+                    || (i > 0 && ordinalDelta == 0)) {
                 return false;
             }
-            ordinal += more;
-            at += further;
+            ordinal += ordinalDelta;
+            at += offsetDelta;
             add((int) ordinal, (int) at);
         }
         return size > 0 && entry[0] == 0 && offset[0] >= SegmentHeader.BYTES;

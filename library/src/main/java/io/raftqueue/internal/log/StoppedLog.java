@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 public final class StoppedLog implements AutoCloseable {
     private final DiskDirectory disk;
     private final NodeIdentity identity;
-    private final LogParts parts;
+    private final LogComponents parts;
     private final SegmentedLog log;
 
-    private StoppedLog(DiskDirectory disk, NodeIdentity identity, LogParts parts) {
+    private StoppedLog(DiskDirectory disk, NodeIdentity identity, LogComponents parts) {
         this.disk = disk;
         this.identity = identity;
         this.parts = parts;
@@ -28,20 +28,20 @@ public final class StoppedLog implements AutoCloseable {
      * @param salvage whether to read what remains of a corrupt directory instead of rejecting it, see
      *     {@link #corruption}
      * @throws WrongDirectoryException if a node uses it, or it has no data of a cluster, or that of a newer release
-     * @throws DamagedLogException if it is corrupt, and nothing can be read or {@code salvage} is false
+     * @throws CorruptLogException if it is corrupt, and nothing can be read or {@code salvage} is false
      */
-    public static StoppedLog open(Path directory, BodyReader bodies, boolean salvages) {
+    public static StoppedLog open(Path directory, BodyReader bodies, boolean salvage) {
         if (!Files.isDirectory(directory)) {
             throw new WrongDirectoryException(directory + " is no directory: give the data directory of a node");
         }
         try {
-            return open(new DryRunDirectory(NioDirectory.open(directory)), bodies, salvages);
+            return open(new DryRunDirectory(NioDirectory.open(directory)), bodies, salvage);
         } catch (IOException e) {
             throw new LogFailedException("cannot read " + directory + ": " + e, e);
         }
     }
 
-    static StoppedLog open(DryRunDirectory disk, BodyReader bodies, boolean salvages) throws IOException {
+    static StoppedLog open(DryRunDirectory disk, BodyReader bodies, boolean salvage) throws IOException {
         boolean opened = false;
         try {
             String owner = disk.lockedBy();
@@ -54,7 +54,7 @@ public final class StoppedLog implements AutoCloseable {
                 throw new WrongDirectoryException(disk.path() + " holds no data of a cluster yet");
             }
             LogOptions options = LogOptions.defaults().withTailCacheBytes(0);
-            var parts = new LogParts(disk, identity.incarnation(), options, bodies, task -> {}, salvages);
+            var parts = new LogComponents(disk, identity.incarnation(), options, bodies, task -> {}, salvage);
             opened = true;
             return new StoppedLog(disk, identity, parts);
         } finally {
@@ -73,8 +73,8 @@ public final class StoppedLog implements AutoCloseable {
     }
 
     /** Returns a description of the corruption, or null if none was found in the data read. */
-    public @Nullable String damage() {
-        return parts.damage();
+    public @Nullable String corruption() {
+        return parts.corruption();
     }
 
     @Override

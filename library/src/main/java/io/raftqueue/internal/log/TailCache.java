@@ -29,7 +29,7 @@ final class TailCache {
     private long bytes;
 
     @GuardedBy("this")
-    private long keptFrom = Long.MAX_VALUE;
+    private long pinnedFrom = Long.MAX_VALUE;
 
     TailCache(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -45,18 +45,18 @@ final class TailCache {
         ring[slot(next)] = entry;
         next++;
         bytes += cost(entry);
-        removeOldest();
+        evict();
     }
 
     /** Pins all entries from this index on, regardless of size; {@link Long#MAX_VALUE} pins none. */
-    synchronized void keepFrom(long index) {
-        keptFrom = index;
-        removeOldest();
+    synchronized void pinFrom(long index) {
+        pinnedFrom = index;
+        evict();
     }
 
     @GuardedBy("this")
-    private void removeOldest() {
-        while (bytes > maxBytes && first < Math.min(next, keptFrom)) {
+    private void evict() {
+        while (bytes > maxBytes && first < Math.min(next, pinnedFrom)) {
             bytes -= cost(remove(first++));
         }
     }

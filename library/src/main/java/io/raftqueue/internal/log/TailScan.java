@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 record TailScan(DiskFile file, Checksum checksum) {
     private static final int CHUNK = 1 << 20;
     /** Bounds the search, because message bodies may look like records. Reaching it counts as corruption. */
-    private static final long MOST_BYTES_CHECKED = 1L << 30;
+    private static final long MAX_BYTES_CHECKED = 1L << 30;
 
     boolean allZero(long from, long until) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, Math.max(1, until - from)));
@@ -39,8 +39,8 @@ record TailScan(DiskFile file, Checksum checksum) {
      * Returns the offset of an intact record that was written when the invalid entry was already durable, or -1. Tries
      * every offset, because the length of the invalid record is unknown.
      */
-    long recordThatKnewDurable(long broken, long from, long until) throws IOException {
-        long mostEntries = (until - from) / RecordFormat.HEADER_BYTES + 1;
+    long findProofOfDurability(long invalidIndex, long from, long until) throws IOException {
+        long maxEntries = (until - from) / RecordFormat.HEADER_BYTES + 1;
         long checked = 0;
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK, until - from));
         for (long start = from; until - start >= RecordFormat.HEADER_BYTES; ) {
@@ -50,14 +50,14 @@ record TailScan(DiskFile file, Checksum checksum) {
             int last = chunk.limit() - RecordFormat.HEADER_BYTES;
             for (int at = firstNonZero(chunk, 0); at <= last; at = firstNonZero(chunk, at + 1)) {
                 Header header = Header.read(chunk, at);
-                if (!header.plausible(until - start - at)
-                        || header.index() < broken
-                        || header.index() > broken + mostEntries
-                        || header.durableWhenWritten() < broken) {
+                if (!header.isPlausible(until - start - at)
+                        || header.index() < invalidIndex
+                        || header.index() > invalidIndex + maxEntries
+                        || header.durableWhenWritten() < invalidIndex) {
                     continue;
                 }
                 checked += header.length();
-                if (checked > MOST_BYTES_CHECKED || isWhole(header, start + at)) {
+                if (checked > MAX_BYTES_CHECKED || isIntact(header, start + at)) {
                     return start + at;
                 }
             }
@@ -66,11 +66,11 @@ record TailScan(DiskFile file, Checksum checksum) {
         return -1;
     }
 
-    private boolean isWhole(Header header, long at) throws IOException {
+    private boolean isIntact(Header header, long at) throws IOException {
         byte[] record = new byte[RecordFormat.HEADER_BYTES + header.length()];
         file.readFully(ByteBuffer.wrap(record), at);
         byte[] payload = new byte[header.length()];
         System.arraycopy(record, RecordFormat.HEADER_BYTES, payload, 0, payload.length);
-        return checksum.of(record, RecordFormat.CHECKSUM_AT, payload) == header.checksum();
+        return checksum.of(record, RecordFormat.CHECKSUM_OFFSET, payload) == header.checksum();
     }
 }

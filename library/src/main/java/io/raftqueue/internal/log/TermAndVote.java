@@ -26,7 +26,7 @@ final class TermAndVote implements AutoCloseable {
     private final SlotFile file;
     private long term;
     private @Nullable UUID vote;
-    private long cutFrom;
+    private long truncatingFrom;
     private volatile long generation;
 
     private TermAndVote(SlotFile file) {
@@ -42,26 +42,26 @@ final class TermAndVote implements AutoCloseable {
         byte[] content = state.file.content();
         if (content.length != BYTES) {
             state.close();
-            throw new DamagedLogException(disk, NAME, 0, "its record has " + content.length + " bytes");
+            throw new CorruptLogException(disk, NAME, 0, "its record has " + content.length + " bytes");
         }
         ByteBuffer b = ByteBuffer.wrap(content);
         state.term = b.getLong();
         boolean voted = b.get() != 0;
         UUID candidate = new UUID(b.getLong(), b.getLong());
         state.vote = voted ? candidate : null;
-        state.cutFrom = b.getLong();
+        state.truncatingFrom = b.getLong();
         state.generation = b.getLong();
         return state;
     }
 
-    private static byte[] encode(long term, @Nullable UUID vote, long cutFrom, long generation) {
+    private static byte[] encode(long term, @Nullable UUID vote, long truncatingFrom, long generation) {
         UUID candidate = vote == null ? new UUID(0, 0) : vote;
         return ByteBuffer.allocate(BYTES)
                 .putLong(term)
                 .put((byte) (vote == null ? 0 : 1))
                 .putLong(candidate.getMostSignificantBits())
                 .putLong(candidate.getLeastSignificantBits())
-                .putLong(cutFrom)
+                .putLong(truncatingFrom)
                 .putLong(generation)
                 .array();
     }
@@ -75,8 +75,8 @@ final class TermAndVote implements AutoCloseable {
         return vote;
     }
 
-    long cutFrom() {
-        return cutFrom;
+    long truncatingFrom() {
+        return truncatingFrom;
     }
 
     long generation() {
@@ -91,28 +91,28 @@ final class TermAndVote implements AutoCloseable {
             throw new IllegalArgumentException(
                     "already voted for " + vote + " in term " + term + ", not for " + newVote);
         }
-        file.write(encode(newTerm, newVote, cutFrom, generation));
+        file.write(encode(newTerm, newVote, truncatingFrom, generation));
         term = newTerm;
         vote = newVote;
     }
 
     /** Records the start of a truncation, which recovery completes after a crash. Invalidates older watermarks. */
-    void beginCut(long index) throws IOException {
+    void beginTruncation(long index) throws IOException {
         long next = generation + 1;
         file.write(encode(term, vote, index, next));
-        cutFrom = index;
+        truncatingFrom = index;
         generation = next;
     }
 
-    void endCut() throws IOException {
+    void endTruncation() throws IOException {
         file.write(encode(term, vote, 0, generation));
-        cutFrom = 0;
+        truncatingFrom = 0;
     }
 
     /** Invalidates older watermarks before the log is replaced. */
     void nextGeneration() throws IOException {
         long next = generation + 1;
-        file.write(encode(term, vote, cutFrom, next));
+        file.write(encode(term, vote, truncatingFrom, next));
         generation = next;
     }
 

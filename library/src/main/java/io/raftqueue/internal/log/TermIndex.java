@@ -34,7 +34,7 @@ final class TermIndex {
     }
 
     /** Drops the term changes that are not needed for entries from this index on. */
-    synchronized void forgetBefore(long index) {
+    synchronized void removeBefore(long index) {
         Long needed = terms.floorKey(index);
         if (needed != null) {
             terms.headMap(needed).clear();

@@ -29,20 +29,20 @@ import java.util.List;
 final class TransferFormat {
     static final long MAGIC = 0x5251584645520002L;
     static final int MAGIC_BYTES = Long.BYTES;
-    static final int FRAME_HEAD = 5;
-    static final int FRAME_TAIL = 4;
+    static final int FRAME_HEADER_BYTES = 5;
+    static final int FRAME_TRAILER_BYTES = 4;
     static final byte SNAPSHOT = 1;
     static final byte MESSAGES = 2;
     static final byte END = 3;
-    static final int LARGEST_FRAME = RecordFormat.MAX_PAYLOAD_BYTES;
+    static final int MAX_FRAME_BYTES = RecordFormat.MAX_PAYLOAD_BYTES;
     private static final int RANGE_BYTES = 3 * Long.BYTES;
 
     private TransferFormat() {}
 
     static byte[] frame(byte type, byte[] payload) {
-        ByteBuffer b = ByteBuffer.allocate(FRAME_HEAD + payload.length + FRAME_TAIL);
+        ByteBuffer b = ByteBuffer.allocate(FRAME_HEADER_BYTES + payload.length + FRAME_TRAILER_BYTES);
         b.put(type).putInt(payload.length).put(payload);
-        b.putInt(Checksum.UNSALTED.of(b.array(), 0, FRAME_HEAD + payload.length));
+        b.putInt(Checksum.UNSALTED.of(b.array(), 0, FRAME_HEADER_BYTES + payload.length));
         return b.array();
     }
 
@@ -71,9 +71,9 @@ final class TransferFormat {
         SnapshotFile file = new SnapshotFile(
                 new StoredSnapshot(index, term, time, state, configuration), index, 0, index + 1, queues, new byte[1]);
         TransferredSnapshot transferred = new TransferredSnapshot(file, taken);
-        String impossible = in.hasRemaining() ? in.remaining() + " trailing bytes" : transferred.impossible();
-        if (impossible != null) {
-            throw new IllegalArgumentException("invalid snapshot: " + impossible);
+        String invalid = in.hasRemaining() ? in.remaining() + " trailing bytes" : transferred.findInvalidField();
+        if (invalid != null) {
+            throw new IllegalArgumentException("invalid snapshot: " + invalid);
         }
         return transferred;
     }

@@ -28,10 +28,10 @@ record TransferredSnapshot(SnapshotFile file, List<MessageRange> taken) {
 
     /** Returns a description of the first invalid value, or null if there is none. */
     @Nullable
-    String impossible() {
-        SnapshotFile.Impossible inFile = file.impossible();
+    String findInvalidField() {
+        SnapshotFile.InvalidField inFile = file.findInvalidField();
         if (inFile != null) {
-            return inFile.what();
+            return inFile.description();
         }
         long messages = 0;
         for (LiveQueue queue : file.queues()) {

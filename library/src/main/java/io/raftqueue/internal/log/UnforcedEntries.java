@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnforcedEntries {
     /** Entries and their offset in a segment. */
-    record Run(Segment segment, long at, List<Entry> entries) {
+    record Run(Segment segment, long offset, List<Entry> entries) {
         private long bytes() {
             return entries.stream().mapToLong(RecordFormat::sizeOf).sum();
         }
@@ -31,28 +31,28 @@ final class UnforcedEntries {
     private final Deque<Run> written = new ArrayDeque<>();
     /** All newer than those in {@link #written}. */
     @GuardedBy("this")
-    private final Deque<Run> waiting = new ArrayDeque<>();
+    private final Deque<Run> buffered = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private long waitingBytes;
+    private long bufferedBytes;
     /** The segment being written. Earlier segments are full and durable; later ones are still empty on disk. */
     @GuardedBy("this")
-    private Segment inFile;
+    private Segment writeSegment;
     /** The number of failed fsyncs. */
     @GuardedBy("this")
     private long failures;
 
-    UnforcedEntries(TailCache tail, Segment inFile) {
+    UnforcedEntries(TailCache tail, Segment writeSegment) {
         this.tail = tail;
-        this.inFile = inFile;
+        this.writeSegment = writeSegment;
     }
 
-    synchronized Segment inFile() {
-        return inFile;
+    synchronized Segment writeSegment() {
+        return writeSegment;
     }
 
-    synchronized long waitingBytes() {
-        return waitingBytes;
+    synchronized long bufferedBytes() {
+        return bufferedBytes;
     }
 
     /**
@@ -60,10 +60,10 @@ final class UnforcedEntries {
      * immediately and pass the returned value to {@link #onWriteAttempt}.
      */
     synchronized long add(Run added) {
-        if (added.segment() == inFile && waiting.isEmpty()) {
+        if (added.segment() == writeSegment && buffered.isEmpty()) {
             return failures;
         }
-        await(added);
+        buffer(added);
         return -1;
     }
 
@@ -73,19 +73,19 @@ final class UnforcedEntries {
      * @param failureCount the value that {@link #add} returned
      * @param complete false if the disk was too full for all entries
      */
-    synchronized void wrote(Run run, long since, boolean whole) {
-        if (whole && since == failures) {
+    synchronized void onWriteAttempt(Run run, long failureCount, boolean complete) {
+        if (complete && failureCount == failures) {
             written.add(run);
             keepInMemory();
         } else {
-            await(run);
+            buffer(run);
         }
     }
 
     @GuardedBy("this")
-    private void await(Run run) {
-        waiting.add(run);
-        waitingBytes += run.bytes();
+    private void buffer(Run run) {
+        buffered.add(run);
+        bufferedBytes += run.bytes();
         keepInMemory();
     }
 
@@ -94,23 +94,23 @@ final class UnforcedEntries {
      * to its file.
      */
     synchronized @Nullable Run next(Segment segment) {
-        Run first = waiting.peek();
+        Run first = buffered.peek();
         if (first == null || first.segment() != segment) {
-            inFile = segment;
+            writeSegment = segment;
             return null;
         }
         return first;
     }
 
     /** Records that the entries returned by {@link #next} were written. */
-    synchronized void written() {
-        Run run = waiting.remove();
-        waitingBytes -= run.bytes();
+    synchronized void markWritten() {
+        Run run = buffered.remove();
+        bufferedBytes -= run.bytes();
         written.add(run);
     }
 
     /** Records that all entries up to this index are durable. */
-    synchronized void forced(long index) {
+    synchronized void markDurable(long index) {
         while (!written.isEmpty() && written.element().last() <= index) {
             written.remove();
         }
@@ -121,26 +121,26 @@ final class UnforcedEntries {
      * Buffers the written entries again after a failed fsync, because the next fsync would succeed even if the file
      * lacks them.
      */
-    synchronized void forceFailed() {
+    synchronized void onForceFailed() {
         failures++;
         while (!written.isEmpty()) {
             Run run = written.removeLast();
-            waiting.addFirst(run);
-            waitingBytes += run.bytes();
+            buffered.addFirst(run);
+            bufferedBytes += run.bytes();
         }
     }
 
     synchronized void clear(Segment active) {
         written.clear();
-        waiting.clear();
-        waitingBytes = 0;
-        inFile = active;
+        buffered.clear();
+        bufferedBytes = 0;
+        writeSegment = active;
         keepInMemory();
     }
 
     @GuardedBy("this")
     private void keepInMemory() {
-        Run first = written.isEmpty() ? waiting.peek() : written.peek();
-        tail.keepFrom(first == null ? Long.MAX_VALUE : first.entries().get(0).index());
+        Run first = written.isEmpty() ? buffered.peek() : written.peek();
+        tail.pinFrom(first == null ? Long.MAX_VALUE : first.entries().get(0).index());
     }
 }

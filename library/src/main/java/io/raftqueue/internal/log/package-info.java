@@ -8,14 +8,14 @@
  *   <li>{@link io.raftqueue.internal.log.SegmentedLog}, the interface to the rest of the node, and
  *       {@link io.raftqueue.internal.log.DataDirectory}, which lists the files.
  *   <li>Entries: {@code RecordFormat}, {@code Segment}, {@code LogWriter} (append, force, truncate),
- *       {@code Preallocation} (creates the next segment in advance). {@code LogReader} reads them, the newest ones from
+ *       {@code SegmentPreallocator} (creates the next segment in advance). {@code LogReader} reads them, the newest ones from
  *       {@code TailCache}.
  *   <li>Bodies: {@link io.raftqueue.internal.log.MessageIndex} (which entry has a body, and whether it is still
  *       needed), with {@code QueueBodies} for one queue and {@code RunList} for the locations; {@code BodyStore} reads
  *       them.
  *   <li>{@code SnapshotStore} and {@code SnapshotFile}; then {@code Reclaimer} and {@code Compaction}, which free disk
  *       space.
- *   <li>Startup: {@code LogParts}, {@code LogRecovery}, {@code RecoveredLog}.
+ *   <li>Startup: {@code LogComponents}, {@code LogRecovery}, {@code RecoveredLog}.
  *   <li>Snapshots for a lagging member: {@link io.raftqueue.internal.log.OutgoingSnapshot}, {@code TransferFormat},
  *       {@link io.raftqueue.internal.log.IncomingSnapshot}. The same stream as a backup file: {@code BackupFormat},
  *       {@link io.raftqueue.internal.log.OutgoingBackup}, {@link io.raftqueue.internal.log.BackupReader}.
@@ -43,15 +43,15 @@
  * <ul>
  *   <li>Fsynced entries survive a power loss at any moment, and truncated entries never reappear:
  *       {@code CrashAtEveryOperationTest}, {@code CrashAsFollowerTest}; also while another thread writes a snapshot:
- *       {@code CutsBesideSnapshotsTest}, {@code BusyDiskTest}; on a real file system: {@code PowerCutTest}.
+ *       {@code TruncationDuringSnapshotTest}, {@code BusyDiskTest}; on a real file system: {@code PowerCutTest}.
  *   <li>Every waiting message has its body, after any command, crash or copy: {@code CrashWithMessagesTest},
- *       {@code RestartAfterEveryCommandTest}, {@code ThreadsTest}.
- *   <li>Corruption is reported and never mistaken for a torn write: {@code DamageTest}, {@code ImpossibleSnapshotTest}.
+ *       {@code RestartAfterEveryCommandTest}, {@code LogConcurrencyTest}.
+ *   <li>Corruption is reported and never mistaken for a torn write: {@code LogCorruptionTest}, {@code InvalidSnapshotTest}.
  *   <li>After a disk error nothing more is acknowledged, but a full disk is not a failure: {@code DiskErrorTest},
  *       {@code FullDiskTest}.
- *   <li>A new generation starts atomically: {@code RecoveredStoriesTest}.
+ *   <li>A new generation starts atomically: {@code RecoveryScenariosTest}.
  *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}.
- *   <li>Disk usage is proportional to the waiting messages: {@code SpaceInProportionTest}.
+ *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.
  *   <li>Data written by older releases is readable: {@code GoldenBytesTest}, {@code OlderDirectoryTest}.
  * </ul>
  */

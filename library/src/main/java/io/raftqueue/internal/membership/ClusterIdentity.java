@@ -8,7 +8,7 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.net.LimitedWarnings;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -19,23 +19,23 @@ import org.slf4j.LoggerFactory;
 /** Tracks which cluster this node belongs to, and whether it still has to join. Owned by the Raft thread. */
 public final class ClusterIdentity {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIdentity.class);
-    private static final long SILENT_MILLIS = TimeUnit.SECONDS.toMillis(3);
+    private static final long LEADER_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(3);
     /** Members send to each other at least once a second, so an older cluster would have reached this node by then. */
     private static final long OLDER_CLUSTER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
     /** The most listening time counted between two ticks: a node that stalled for longer received nothing meanwhile. */
-    private static final long LISTENS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long MAX_TICK_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final LocalNode self;
     private final Consensus consensus;
     private final SegmentedLog log;
     private final Membership.Replica replica;
     private @Nullable UUID adopted;
-    private @Nullable String refusal;
-    private long refusedAt;
+    private @Nullable String joinProblem;
+    private long joinProblemIndex;
 
-    private final LimitedWarnings refusals = new LimitedWarnings(5, LOG::warn);
+    private final LimitedWarnings warnings = new LimitedWarnings(5, LOG::warn);
     /** Whether this node created its cluster with {@code bootstrap()}, and had stored nothing in it at startup. */
-    private boolean foundedAlone;
+    private boolean bootstrappedAlone;
     /** Whether the directory had no queue entry at startup. */
     private boolean startedEmpty;
 
@@ -43,14 +43,14 @@ public final class ClusterIdentity {
      * The old configuration that this node leaves by starting a new generation, until its members have had time to
      * object; otherwise null.
      */
-    private @Nullable Configuration left;
+    private @Nullable Configuration formerConfiguration;
 
-    private long listened;
+    private long listenedNanos;
     private long tickedAt;
     private boolean wasMember;
     private boolean removalConfirmed;
     /** Whether this node was removed while it was joining. It then waits to be added explicitly. */
-    private boolean turnedAway;
+    private boolean removedWhileJoining;
 
     ClusterIdentity(LocalNode self, Consensus consensus, SegmentedLog log, Membership.Replica replica) {
         this.self = self;
@@ -60,7 +60,7 @@ public final class ClusterIdentity {
     }
 
     /** Returns the first four hex digits of a cluster id, for display. */
-    public static String brief(@Nullable UUID clusterId) {
+    public static String shortId(@Nullable UUID clusterId) {
         return clusterId == null ? "none" : clusterId.toString().substring(0, 4);
     }
 
@@ -80,29 +80,29 @@ public final class ClusterIdentity {
     }
 
     /** Records that this node has bootstrapped a cluster. Durable when this returns. */
-    void founded(UUID clusterId) {
+    void onBootstrapped(UUID clusterId) {
         self.adoptCluster().accept(clusterId);
-        foundedAlone = self.begin() instanceof Begin.Bootstrap;
-        listenAnew();
+        bootstrappedAlone = self.begin() instanceof Begin.Bootstrap;
+        restartListening();
     }
 
     void tick(long now) {
-        listened += Math.min(now - tickedAt, LISTENS_NANOS);
+        listenedNanos += Math.min(now - tickedAt, MAX_TICK_GAP_NANOS);
         tickedAt = now;
         UUID next = self.identity().clusterId();
-        if (left != null && next != null && listenedLongEnough()) {
-            left = null;
+        if (formerConfiguration != null && next != null && listenedLongEnough()) {
+            formerConfiguration = null;
             self.adoptCluster().accept(next);
         }
     }
 
-    void listenAnew() {
-        listened = 0;
+    void restartListening() {
+        listenedNanos = 0;
     }
 
     /** Whether an older cluster that has this node as a member would have contacted it by now. */
     boolean listenedLongEnough() {
-        return listened >= OLDER_CLUSTER_NANOS;
+        return listenedNanos >= OLDER_CLUSTER_NANOS;
     }
 
     /**
@@ -112,7 +112,7 @@ public final class ClusterIdentity {
      */
     boolean mayBeInWrongCluster() {
         return startedEmpty
-                && (foundedAlone || (adopted != null && consensus.leader() == null))
+                && (bootstrappedAlone || (adopted != null && consensus.leader() == null))
                 && replica.storesNothing();
     }
 
@@ -126,14 +126,14 @@ public final class ClusterIdentity {
      * contact, in which case the new cluster is abandoned.
      */
     public boolean awaitsOlderCluster() {
-        return (foundedAlone || left != null) && !listenedLongEnough();
+        return (bootstrappedAlone || formerConfiguration != null) && !listenedLongEnough();
     }
 
     /** Returns the former members that may object to this node's new generation. */
-    List<Member> left() {
-        return left == null
+    List<Member> formerPeers() {
+        return formerConfiguration == null
                 ? List.of()
-                : left.members().stream()
+                : formerConfiguration.members().stream()
                         .filter(member -> !member.incarnation().equals(self.incarnation()))
                         .toList();
     }
@@ -143,7 +143,7 @@ public final class ClusterIdentity {
         beginGeneration();
         List<Entry> internal = log.internalEntries(log.firstIndex(), log.lastIndex());
         startedEmpty = log.snapshotIndex() == 0 && internal.size() == log.lastIndex();
-        foundedAlone = startedEmpty && !internal.isEmpty() && self.begin() instanceof Begin.Bootstrap;
+        bootstrappedAlone = startedEmpty && !internal.isEmpty() && self.begin() instanceof Begin.Bootstrap;
         tickedAt = now;
         wasMember = snapshot != null && snapshot.member(self.incarnation()) != null;
         for (Entry entry : internal) {
@@ -159,18 +159,18 @@ public final class ClusterIdentity {
      */
     private void beginGeneration() {
         UUID next = self.identity().clusterId();
-        if (next != null && self.identity().begins()) {
+        if (next != null && self.identity().bootstrapPending()) {
             Configuration old = StoredConfiguration.newest(log, 2); // this may not be the first attempt
-            left = old != null && old.member(self.incarnation()) != null ? old : null;
-            Consensus.goOnAlone(log, new Configuration(next, List.of(self.asVoter())), log.lastTime());
+            formerConfiguration = old != null && old.member(self.incarnation()) != null ? old : null;
+            Consensus.forceNewCluster(log, new Configuration(next, List.of(self.asVoter())), log.lastTime());
             log.sync();
-            if (left == null) {
+            if (formerConfiguration == null) {
                 self.adoptCluster().accept(next);
             }
             LOG.info(
                     "{} is the only member of the new cluster {}: others join it with empty directories",
                     self.name(),
-                    brief(next));
+                    shortId(next));
         }
     }
 
@@ -178,7 +178,7 @@ public final class ClusterIdentity {
         boolean member = newest.member(self.incarnation()) != null;
         wasMember |= member;
         removalConfirmed &= !member;
-        turnedAway &= !member;
+        removedWhileJoining &= !member;
     }
 
     /**
@@ -186,12 +186,12 @@ public final class ClusterIdentity {
      * message from an earlier leader is not enough, because the entry that added this node may have been lost with that
      * leader.
      */
-    boolean settled(long now) {
+    boolean isSettled(long now) {
         Configuration configuration = consensus.configuration();
         if (configuration == null) {
-            return heardLately(now);
+            return hasRecentLeaderContact(now);
         }
-        return configuration.isVoter(self.incarnation()) || leaving() || heardLately(now);
+        return configuration.isVoter(self.incarnation()) || leaving() || hasRecentLeaderContact(now);
     }
 
     /**
@@ -211,39 +211,39 @@ public final class ClusterIdentity {
         return wasMember && configuration != null && configuration.member(self.incarnation()) == null;
     }
 
-    private boolean heardLately(long now) {
-        long silent = consensus.leaderSilentMillis(now);
-        return silent >= 0 && silent < SILENT_MILLIS;
+    private boolean hasRecentLeaderContact(long now) {
+        long silent = consensus.millisSinceLeaderContact(now);
+        return silent >= 0 && silent < LEADER_TIMEOUT_MILLIS;
     }
 
     /** Handles a member's response to this node's join request. */
-    void joinAnswered(AdminAnswer answer, long now) {
-        if (answer.outcome() == AdminAnswer.Outcome.UNKNOWN_MEMBER && leaving()) {
+    void onJoinResponse(AdminResponse response, long now) {
+        if (response.outcome() == AdminResponse.Outcome.UNKNOWN_MEMBER && leaving()) {
             confirmRemoved();
             return;
         }
-        turnedAway |= answer.text().contains(MembershipChanges.REMOVED);
-        switch (answer.outcome()) {
+        removedWhileJoining |= response.text().contains(MembershipChanges.REMOVED);
+        switch (response.outcome()) {
             case CONFLICT, UNREACHABLE, UNKNOWN_MEMBER ->
-                stayOutside("the cluster rejected this node: " + answer.text(), now);
-            case DONE, CATCHING_UP -> stayOutside(null, now);
+                setJoinProblem("the cluster rejected this node: " + response.text(), now);
+            case DONE, CATCHING_UP -> setJoinProblem(null, now);
             case TRY_AGAIN -> {}
         }
     }
 
-    boolean turnedAway() {
-        return turnedAway;
+    boolean wasRemovedWhileJoining() {
+        return removedWhileJoining;
     }
 
     /**
      * @param reason why this node cannot join a cluster; null if there is no problem
      */
-    void stayOutside(@Nullable String reason, long now) {
-        if (reason != null && !reason.equals(refusal)) {
-            refusals.add(reason, now);
+    void setJoinProblem(@Nullable String reason, long now) {
+        if (reason != null && !reason.equals(joinProblem)) {
+            warnings.add(reason, now);
         }
-        refusal = reason;
-        refusedAt = replica.appliedIndex();
+        joinProblem = reason;
+        joinProblemIndex = replica.appliedIndex();
     }
 
     private void confirmRemoved() {
@@ -254,7 +254,7 @@ public final class ClusterIdentity {
     }
 
     /** Returns why the cluster rejected this node, or null. The reason expires once this node applies new entries. */
-    public @Nullable String refusal() {
-        return replica.appliedIndex() == refusedAt ? refusal : null;
+    public @Nullable String joinProblem() {
+        return replica.appliedIndex() == joinProblemIndex ? joinProblem : null;
     }
 }

@@ -7,7 +7,7 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,45 +30,45 @@ import org.jspecify.annotations.Nullable;
  * membership). So members that lost their disks do not bootstrap a second cluster. Owned by the Raft thread.
  */
 final class Discovery {
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long JOIN_MILLIS = TimeUnit.SECONDS.toMillis(10);
     /**
      * For this long, a node without data follows only its startup settings. After that it also joins a cluster that
      * knows it: a cluster contacts its members every second.
      */
-    private static final long AS_TOLD_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long CONFIGURED_ONLY_NANOS = TimeUnit.SECONDS.toNanos(3);
     /** Bootstrapping needs responses newer than this. A cluster without a leader is reported after this time. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private record Heard(UUID incarnation, HelloAnswer answer, long at) {}
+    private record Contact(UUID incarnation, HelloResponse response, long at) {}
 
     private final LocalNode self;
     private final Consensus consensus;
     private final ClusterIdentity cluster;
     private final Peers peers;
     private final Supplier<UUID> uuids;
-    private final BiConsumer<Configuration, Long> found;
+    private final BiConsumer<Configuration, Long> bootstrap;
     /** The names of the other members of a static membership, by address. */
     private final Map<String, String> others = new TreeMap<>();
 
-    private final Map<String, Heard> heard = new TreeMap<>();
+    private final Map<String, Contact> contacts = new TreeMap<>();
     /** Descriptions of unexpected nodes, by address. */
-    private final Map<String, String> strangers = new TreeMap<>();
+    private final Map<String, String> unexpectedNodes = new TreeMap<>();
 
     /** Whether a node of the static membership is in a cluster, and was asked to add this one. */
     private boolean joining;
 
     /** The Raft address of the member through which this node joins; null if none was given. */
-    private @Nullable String through;
+    private @Nullable String joinAddress;
 
-    private long pause = FIRST_PAUSE_NANOS;
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private long triedAt;
     private boolean tried;
     /** When discovery started. */
     private long since;
     /** When this node last knew a leader, or started. */
-    private long ledAt;
+    private long leaderSeenAt;
 
     /**
      * @param bootstrap bootstraps a cluster with the given configuration, at the given time
@@ -79,14 +79,14 @@ final class Discovery {
             ClusterIdentity cluster,
             Peers peers,
             Supplier<UUID> uuids,
-            BiConsumer<Configuration, Long> found) {
+            BiConsumer<Configuration, Long> bootstrap) {
         this.self = self;
         this.consensus = consensus;
         this.cluster = cluster;
         this.peers = peers;
         this.uuids = uuids;
-        this.found = found;
-        this.through = self.begin() instanceof Begin.Join join ? join.raftAddress() : null;
+        this.bootstrap = bootstrap;
+        this.joinAddress = self.begin() instanceof Begin.Join join ? join.raftAddress() : null;
         if (self.begin() instanceof Begin.Members fixed) {
             for (String member : fixed.members()) {
                 int equals = member.indexOf('=');
@@ -100,24 +100,24 @@ final class Discovery {
     void tick(long now) {
         boolean leaderless =
                 isMemberWithoutLeader() || cluster.leaving(); // a removed node is not notified of new leaders
-        ledAt = leaderless && tried ? ledAt : now;
-        if (cluster.settled(now) && !leaderless) {
-            strangers.clear();
+        leaderSeenAt = leaderless && tried ? leaderSeenAt : now;
+        if (cluster.isSettled(now) && !leaderless) {
+            unexpectedNodes.clear();
             return;
         }
-        if (tried && now - triedAt < pause) {
-            foundWithOthers(now);
+        if (tried && now - triedAt < backoffNanos) {
+            tryStaticBootstrap(now);
             return;
         }
-        pause = tried ? Math.min(MAX_PAUSE_NANOS, pause * 2) : FIRST_PAUSE_NANOS;
+        backoffNanos = tried ? Math.min(MAX_BACKOFF_NANOS, backoffNanos * 2) : INITIAL_BACKOFF_NANOS;
         since = tried ? since : now;
         tried = true;
         triedAt = now;
         if (leaderless) {
-            lookForMembers();
+            probeMembers();
         }
-        if (!cluster.settled(now)) {
-            foundOrJoin(now);
+        if (!cluster.isSettled(now)) {
+            bootstrapOrJoin(now);
         }
     }
 
@@ -130,7 +130,7 @@ final class Discovery {
      * addresses from the startup settings and from the latest configuration. A member that receives the message learns
      * this node's address, and responds.
      */
-    private void lookForMembers() {
+    private void probeMembers() {
         Set<String> addresses = new TreeSet<>(others.keySet());
         if (self.begin() instanceof Begin.Join join) {
             addresses.add(join.raftAddress());
@@ -140,45 +140,45 @@ final class Discovery {
             configuration.members().forEach(member -> addresses.add(member.raftAddress()));
         }
         addresses.remove(self.raftAddress());
-        addresses.forEach(this::hello);
+        addresses.forEach(this::sendHello);
     }
 
-    private void hello(String raftAddress) {
+    private void sendHello(String raftAddress) {
         peers.send(raftAddress, null, new Hello(raftAddress));
     }
 
-    private void foundOrJoin(long now) {
+    private void bootstrapOrJoin(long now) {
         Begin begin = self.begin();
-        heard.values().removeIf(h -> now - h.at() >= PATIENCE_NANOS); // it may have another disk by now
+        contacts.values().removeIf(h -> now - h.at() >= TIMEOUT_NANOS); // it may have another disk by now
         if (begin instanceof Begin.Standalone || begin instanceof Begin.Bootstrap) {
             if (cluster.id() == null) {
-                found.accept(new Configuration(uuids.get(), List.of(self.asVoter())), now);
+                bootstrap.accept(new Configuration(uuids.get(), List.of(self.asVoter())), now);
             }
         } else if (begin instanceof Begin.Join join) {
-            if (!cluster.turnedAway()) {
-                askToJoin(join.raftAddress());
+            if (!cluster.wasRemovedWhileJoining()) {
+                requestJoin(join.raftAddress());
             }
         } else if (begin instanceof Begin.Members) {
-            others.keySet().forEach(this::hello);
-            foundWithOthers(now);
+            others.keySet().forEach(this::sendHello);
+            tryStaticBootstrap(now);
         }
     }
 
     /** Requests to join through the given member, on an operator's command. Also works for a removed node. */
-    void askToJoin(String raftAddress, long now) {
-        if (!cluster.settled(now) || cluster.leaving()) {
-            through = raftAddress;
-            askToJoin(raftAddress);
+    void requestJoin(String raftAddress, long now) {
+        if (!cluster.isSettled(now) || cluster.leaving()) {
+            joinAddress = raftAddress;
+            requestJoin(raftAddress);
         }
     }
 
     /** Asks the node at this address to add this one. */
-    private void askToJoin(String raftAddress) {
+    private void requestJoin(String raftAddress) {
         peers.send(
                 raftAddress,
                 null,
                 new Admin(
-                        MembershipRequests.BY_NEWCOMER,
+                        MembershipRequests.SELF_JOIN_REQUEST_ID,
                         Admin.Kind.JOIN,
                         self.name(),
                         self.raftAddress(),
@@ -187,39 +187,40 @@ final class Discovery {
     }
 
     /** Handles another node's name and cluster. */
-    void heard(UUID who, HelloAnswer answer, long now) {
+    void onHelloResponse(UUID incarnation, HelloResponse response, long now) {
         if (isMemberWithoutLeader()) {
-            heardInsteadOfMember(who, answer, now);
+            checkMemberIdentity(incarnation, response, now);
         }
-        if (cluster.settled(now)) {
+        if (cluster.isSettled(now)) {
             return;
         }
-        String expected = others.get(answer.raftAddress());
-        boolean asListed = answer.id().equals(expected);
+        String expected = others.get(response.raftAddress());
+        boolean asListed = response.id().equals(expected);
         // The listed members may have been replaced since, or have moved. Their cluster still knows this node.
-        boolean knows = answer.knowsAsker() && (self.begin() instanceof Begin.Members || now - since >= AS_TOLD_NANOS);
-        if (answer.clusterId() != null && (asListed || knows)) {
-            heard.put(answer.raftAddress(), new Heard(who, answer, now));
-            goHome(answer, now);
+        boolean knows = response.knowsRequester()
+                && (self.begin() instanceof Begin.Members || now - since >= CONFIGURED_ONLY_NANOS);
+        if (response.clusterId() != null && (asListed || knows)) {
+            contacts.put(response.raftAddress(), new Contact(incarnation, response, now));
+            joinExistingCluster(response, now);
         } else if (expected != null && !asListed) {
-            strangers.put(answer.raftAddress(), stranger(expected, answer));
-            cluster.stayOutside(String.join("; ", strangers.values()), now);
+            unexpectedNodes.put(response.raftAddress(), describeUnexpected(expected, response));
+            cluster.setJoinProblem(String.join("; ", unexpectedNodes.values()), now);
         } else if (asListed && cluster.id() == null) { // otherwise the other node will join this node's cluster
-            heard.put(answer.raftAddress(), new Heard(who, answer, now));
-            foundWithOthers(now);
+            contacts.put(response.raftAddress(), new Contact(incarnation, response, now));
+            tryStaticBootstrap(now);
         }
     }
 
-    private boolean isFounder() {
+    private boolean isBootstrapNode() {
         return others.values().stream().allMatch(other -> self.name().compareTo(other) < 0);
     }
 
-    private void goHome(HelloAnswer answer, long now) {
+    private void joinExistingCluster(HelloResponse response, long now) {
         joining = true;
-        askToJoin(answer.raftAddress());
-        if (answer.leaderId().isEmpty() && now - since >= PATIENCE_NANOS) {
-            cluster.stayOutside(
-                    "cluster " + ClusterIdentity.brief(answer.clusterId())
+        requestJoin(response.raftAddress());
+        if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS) {
+            cluster.setJoinProblem(
+                    "cluster " + ClusterIdentity.shortId(response.clusterId())
                             + ", to which this node belongs, has no leader: start its members, each with "
                             + "its own directory; to start a new cluster, stop them all",
                     now);
@@ -227,38 +228,42 @@ final class Discovery {
     }
 
     /** Detects a different disk or cluster at a member's address, while this member is searching for a leader. */
-    private void heardInsteadOfMember(UUID who, HelloAnswer answer, long now) {
+    private void checkMemberIdentity(UUID incarnation, HelloResponse response, long now) {
         Configuration configuration = consensus.configuration();
         Member missing = configuration == null
                 ? null
                 : configuration.members().stream()
-                        .filter(m -> m.raftAddress().equals(answer.raftAddress()))
+                        .filter(m -> m.raftAddress().equals(response.raftAddress()))
                         .findFirst()
                         .orElse(null);
-        String wrong = missing == null ? null : wrongDirectory(missing, who, answer, now);
-        if (wrong == null) {
-            strangers.remove(answer.raftAddress());
+        String problem = missing == null ? null : wrongDirectory(missing, incarnation, response, now);
+        if (problem == null) {
+            unexpectedNodes.remove(response.raftAddress());
             return;
         }
-        strangers.put(answer.raftAddress(), answer.id() + " at " + answer.raftAddress() + wrong);
-        cluster.stayOutside(String.join("; ", strangers.values()), now);
+        unexpectedNodes.put(response.raftAddress(), response.id() + " at " + response.raftAddress() + problem);
+        cluster.setJoinProblem(String.join("; ", unexpectedNodes.values()), now);
     }
 
-    private @Nullable String wrongDirectory(Member missing, UUID who, HelloAnswer answer, long now) {
-        UUID its = answer.clusterId();
-        boolean same = missing.incarnation().equals(who);
+    private @Nullable String wrongDirectory(Member missing, UUID incarnation, HelloResponse response, long now) {
+        UUID peerClusterId = response.clusterId();
+        boolean same = missing.incarnation().equals(incarnation);
         String remedy = "start " + missing.id() + " with its own directory, or with a copy of it";
-        if (its == null) {
+        if (peerClusterId == null) {
             return same ? null : " has no data, and waits for a majority of the others: start them, or " + remedy;
         }
-        if (!its.equals(cluster.id())) {
-            return " is in cluster " + ClusterIdentity.brief(its) + ", not in " + ClusterIdentity.brief(cluster.id())
+        if (!peerClusterId.equals(cluster.id())) {
+            return " is in cluster " + ClusterIdentity.shortId(peerClusterId) + ", not in "
+                    + ClusterIdentity.shortId(cluster.id())
                     + ", whose data this node has: " + remedy
                     + "; only if the other cluster replaced it, start this node with an empty one";
         }
         // This node may be the one that is behind: then the other one soon becomes leader.
-        boolean lasts = now - ledAt >= PATIENCE_NANOS;
-        return same || !lasts || consensus.member(who) != null || !missing.id().equals(answer.id())
+        boolean persistent = now - leaderSeenAt >= TIMEOUT_NANOS;
+        return same
+                        || !persistent
+                        || consensus.member(incarnation) != null
+                        || !missing.id().equals(response.id())
                 ? null
                 : " has no vote, because this is not the directory that it had as a member: start the "
                         + "others, or restore a newer backup of " + missing.id() + ", or one of another member";
@@ -266,67 +271,67 @@ final class Discovery {
 
     /** Describes the nodes that this one is waiting for to get into a cluster; null if none is known. */
     @Nullable
-    String awaited() {
-        if (through != null && cluster.id() == null) {
-            return "a member at " + through + trouble(through)
+    String describeAwaited() {
+        if (joinAddress != null && cluster.id() == null) {
+            return "a member at " + joinAddress + problemSuffix(joinAddress)
                     + " to add this node; if it no longer exists, join through another one";
         }
         if (joining || !(self.begin() instanceof Begin.Members) || consensus.configuration() != null) {
             return null;
         }
         Map<String, String> missing = new TreeMap<>(others);
-        missing.keySet().removeAll(heard.keySet());
+        missing.keySet().removeAll(contacts.keySet());
         if (!missing.isEmpty()) {
-            return named(missing);
+            return describeNodes(missing);
         }
-        if (isFounder()) {
+        if (isBootstrapNode()) {
             return "contact from an older cluster, for a second";
         }
-        Map<String, String> founder = new TreeMap<>(others);
-        founder.values().removeIf(name -> !name.equals(Collections.min(others.values())));
-        return named(founder) + " to bootstrap it, which needs a response from each node";
+        Map<String, String> bootstrapNode = new TreeMap<>(others);
+        bootstrapNode.values().removeIf(name -> !name.equals(Collections.min(others.values())));
+        return describeNodes(bootstrapNode) + " to bootstrap it, which needs a response from each node";
     }
 
     /** Describes why the address is unreachable: an unknown host, a refused connection, or no response. */
-    private String trouble(String raftAddress) {
-        String trouble = peers.trouble(raftAddress);
-        return trouble == null ? "" : " (" + trouble + ")";
+    private String problemSuffix(String raftAddress) {
+        String problem = peers.connectionProblem(raftAddress);
+        return problem == null ? "" : " (" + problem + ")";
     }
 
-    private String named(Map<String, String> nodes) {
+    private String describeNodes(Map<String, String> nodes) {
         return nodes.entrySet().stream()
-                .map(node -> node.getValue() + " at " + node.getKey() + trouble(node.getKey()))
+                .map(node -> node.getValue() + " at " + node.getKey() + problemSuffix(node.getKey()))
                 .sorted()
                 .collect(Collectors.joining(", "));
     }
 
-    private static String stranger(String expected, HelloAnswer answer) {
+    private static String describeUnexpected(String expected, HelloResponse response) {
         String mismatch =
-                "-members has " + expected + " at " + answer.raftAddress() + ", but " + answer.id() + " is there";
-        return answer.clusterId() == null
+                "-members has " + expected + " at " + response.raftAddress() + ", but " + response.id() + " is there";
+        return response.clusterId() == null
                 ? mismatch + ": correct -members, or the id of that node"
-                : mismatch + ", in cluster " + ClusterIdentity.brief(answer.clusterId())
+                : mismatch + ", in cluster " + ClusterIdentity.shortId(response.clusterId())
                         + ", which does not know this node: correct -members, or join that cluster with -paddr="
-                        + (answer.httpAddress().isEmpty() ? answer.raftAddress() : answer.httpAddress());
+                        + (response.httpAddress().isEmpty() ? response.raftAddress() : response.httpAddress());
     }
 
     /** Bootstraps the cluster if all conditions are met. */
-    private void foundWithOthers(long now) {
-        boolean allEmpty = heard.keySet().equals(others.keySet())
-                && heard.values().stream().allMatch(h -> h.answer().clusterId() == null);
+    private void tryStaticBootstrap(long now) {
+        boolean allEmpty = contacts.keySet().equals(others.keySet())
+                && contacts.values().stream().allMatch(h -> h.response().clusterId() == null);
         if (!allEmpty) {
-            cluster.listenAnew(); // an older cluster may come up together with the last of them
+            cluster.restartListening(); // an older cluster may come up together with the last of them
         }
-        boolean mayFound = self.begin() instanceof Begin.Members && isFounder() && cluster.id() == null;
-        if (!mayFound || !cluster.listenedLongEnough()) {
+        boolean mayBootstrap = self.begin() instanceof Begin.Members && isBootstrapNode() && cluster.id() == null;
+        if (!mayBootstrap || !cluster.listenedLongEnough()) {
             return;
         }
         List<Member> members = new ArrayList<>();
         members.add(self.asVoter());
-        heard.forEach((address, h) -> members.add(
-                new Member(h.answer().id(), h.incarnation(), address, h.answer().httpAddress(), true)));
+        contacts.forEach((address, h) -> members.add(new Member(
+                h.response().id(), h.incarnation(), address, h.response().httpAddress(), true)));
         Configuration first = new Configuration(uuids.get(), members);
-        found.accept(first, now);
+        bootstrap.accept(first, now);
         // If this message is lost, the consensus module still replicates the entry to every member.
         others.keySet()
                 .forEach(address ->
@@ -334,12 +339,12 @@ final class Discovery {
     }
 
     /** Handles the initial configuration from the member that bootstrapped the static membership. */
-    void founded(Configuration first, long now) {
+    void onInitialConfiguration(Configuration first, long now) {
         Member me = first.member(self.incarnation());
         if (cluster.id() == null
                 && self.begin() instanceof Begin.Members
                 && self.asVoter().equals(me)) {
-            found.accept(first, now);
+            bootstrap.accept(first, now);
         }
     }
 }

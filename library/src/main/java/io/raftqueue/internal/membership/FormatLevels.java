@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 public final class FormatLevels {
     private final UUID self;
     private final Map<UUID, Integer> lastKnown = new HashMap<>();
-    private int reached = CommandCodec.FIRST_LEVEL;
-    private volatile int common = CommandCodec.FIRST_LEVEL;
+    private int appliedLevel = CommandCodec.LEVEL_1;
+    private volatile int common = CommandCodec.LEVEL_1;
     private int ceiling = CommandCodec.LEVEL;
 
     FormatLevels(UUID self) {
         this.self = self;
     }
 
-    void applied(int level) {
-        if (level > reached) {
-            reached = level;
+    void onApplied(int level) {
+        if (level > appliedLevel) {
+            appliedLevel = level;
             common = Math.max(common, level);
         }
     }
@@ -46,11 +46,11 @@ public final class FormatLevels {
                     lastKnown.put(m.incarnation(), now);
                     ceiling = Math.min(ceiling, now);
                 }
-                smallest = Math.min(smallest, lastKnown.getOrDefault(m.incarnation(), CommandCodec.FIRST_LEVEL));
+                smallest = Math.min(smallest, lastKnown.getOrDefault(m.incarnation(), CommandCodec.LEVEL_1));
             }
         }
         lastKnown.keySet().removeIf(member -> configuration.member(member) == null);
-        common = Math.max(smallest, reached);
+        common = Math.max(smallest, appliedLevel);
     }
 
     /** Returns the highest level that every member is known to read. Thread-safe. */
@@ -63,6 +63,6 @@ public final class FormatLevels {
      * whether all members read a command.
      */
     public int ceiling() {
-        return Math.max(ceiling, reached);
+        return Math.max(ceiling, appliedLevel);
     }
 }

@@ -11,10 +11,10 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerNetwork;
@@ -45,7 +45,7 @@ public final class Membership {
         void received(UUID from, PeerMessage message);
 
         /** Called when this node has bootstrapped its cluster and restarted its consensus module. */
-        void founded();
+        void onBootstrapped();
 
         void membersChanged();
 
@@ -64,23 +64,23 @@ public final class Membership {
     private final ClusterIdentity cluster;
     private final Peers peers;
     private final PeerHealth health;
-    private final Reach reach;
+    private final Reachability reachability;
     private final MessageFilter filter;
     private final Discovery discovery;
     private final MembershipRequests requests;
     private final MembershipChanges changes;
     private final FormatLevels formats;
-    private final Refusals refusals;
+    private final Rejections rejections;
     /** A request that this node relays to the leader on behalf of a non-member. */
-    private record PassedOn(UUID from, long requestId, String raftAddress) {}
+    private record RelayedRequest(UUID from, long requestId, String raftAddress) {}
 
-    private final Set<PassedOn> passedOn = new HashSet<>();
+    private final Set<RelayedRequest> relayed = new HashSet<>();
 
     /**
      * The ids of the members of the latest configuration and of the leader (empty if it is not among them); null until
      * there is a configuration.
      */
-    private volatile @Nullable Map<UUID, String> known;
+    private volatile @Nullable Map<UUID, String> peerIds;
 
     /** The last leader that reported that this node is no longer a member. */
     private @Nullable UUID removedBy;
@@ -113,14 +113,14 @@ public final class Membership {
         this.peers = new Peers(self, network, consensus, cluster);
         this.health = new PeerHealth(
                 self.incarnation(), (member, message) -> peers.send(member.incarnation(), member, message));
-        this.reach = new Reach(consensus, health, peers);
+        this.reachability = new Reachability(consensus, health, peers);
         this.filter = new MessageFilter(self, cluster, peers);
-        this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::found);
+        this.discovery = new Discovery(self, consensus, cluster, peers, uuids, this::bootstrap);
         this.requests =
-                new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::toLeader, state);
-        this.changes = new MembershipChanges(self, consensus, this::hello, this::answer, reach);
+                new MembershipRequests(firstRequestId, consensus, () -> leader() != null, this::sendToLeader, state);
+        this.changes = new MembershipChanges(self, consensus, this::sendHello, this::respond, reachability);
         this.formats = new FormatLevels(self.incarnation());
-        this.refusals = new Refusals(consensus, peers);
+        this.rejections = new Rejections(consensus, peers);
     }
 
     /**
@@ -137,22 +137,22 @@ public final class Membership {
     }
 
     /** Returns why this node is in no cluster or cannot participate in its own; null if no problem is known. */
-    public @Nullable String obstacle() {
-        String refusal = cluster.refusal();
-        String awaited = discovery.awaited();
-        return refusal != null || awaited == null ? refusal : "in no cluster yet: waiting for " + awaited;
+    public @Nullable String joinProblem() {
+        String rejection = cluster.joinProblem();
+        String awaited = discovery.describeAwaited();
+        return rejection != null || awaited == null ? rejection : "in no cluster yet: waiting for " + awaited;
     }
 
-    public Refusals refusals() {
-        return refusals;
+    public Rejections rejections() {
+        return rejections;
     }
 
     public PeerHealth health() {
         return health;
     }
 
-    public Reach reach() {
-        return reach;
+    public Reachability reachability() {
+        return reachability;
     }
 
     /** Returns the joins and removals requested through this node. */
@@ -163,20 +163,20 @@ public final class Membership {
     /** Runs discovery, and advances joins and removals. Call it regularly. */
     public void tick(long now) {
         cluster.tick(now);
-        cluster.left().forEach(member -> hello(member.raftAddress(), now));
-        reach.tick(now);
+        cluster.formerPeers().forEach(member -> sendHello(member.raftAddress(), now));
+        reachability.tick(now);
         discovery.tick(now);
         requests.tick(now);
         changes.tick(now);
     }
 
     /** Asks the member at this Raft address to add this node, unless it is a voter. */
-    public void askToJoin(String raftAddress, long now) {
-        discovery.askToJoin(raftAddress, now);
+    public void requestJoin(String raftAddress, long now) {
+        discovery.requestJoin(raftAddress, now);
     }
 
     /** Periodically announces to the other members that this node is up, and whether its disk is nearly full. */
-    public void tell(boolean storageFull, long now) {
+    public void announce(boolean storageFull, long now) {
         health.tick(consensus.configuration(), storageFull, now);
         announceMove(now);
         formats.update(consensus.configuration(), peers::formatLevel);
@@ -187,33 +187,33 @@ public final class Membership {
         if (e.sender().equals(self.incarnation())) {
             return;
         }
-        peers.heard(e.sender(), e.senderAddress());
+        peers.recordAddress(e.sender(), e.senderAddress());
         PeerMessage message = e.message();
         if (message instanceof Hello hello) {
-            peers.send(e.senderAddress(), e.sender(), introduction(knows(e), hello.asked()));
-        } else if (message instanceof HelloAnswer answer) {
-            introduced(e, answer, now);
+            peers.send(e.senderAddress(), e.sender(), helloResponse(knows(e), hello.probedAddress()));
+        } else if (message instanceof HelloResponse response) {
+            onHelloResponse(e, response, now);
         } else if (message instanceof Admin request && filter.isForSelf(e)) {
-            asked(e.sender(), e.senderId(), e.senderAddress(), request, now);
-        } else if (message instanceof AdminAnswer answer && filter.isForSelf(e)) {
-            answered(e.sender(), answer, now);
+            onAdminRequest(e.sender(), e.senderId(), e.senderAddress(), request, now);
+        } else if (message instanceof AdminResponse response && filter.isForSelf(e)) {
+            onAdminResponse(e.sender(), response, now);
         } else if (message instanceof InitialConfiguration initial && filter.isForSelf(e)) {
             Configuration first = InternalEntryCodec.decode(initial.configuration());
             if (first != null) {
-                discovery.founded(first, now);
+                discovery.onInitialConfiguration(first, now);
             }
         } else if (message instanceof Presence presence && e.clusterId() != null) {
             if (filter.isOfOwnCluster(e, e.clusterId(), now)) {
-                health.heard(e.sender(), presence.storageFull(), now);
-                refusals.removed(e);
+                health.recordContact(e.sender(), presence.storageFull(), now);
+                rejections.rejectIfRemoved(e);
             }
-        } else if (e.clusterId() != null && filter.passes(e, e.clusterId(), now)) {
-            health.heard(e.sender(), now);
+        } else if (e.clusterId() != null && filter.accepts(e, e.clusterId(), now)) {
+            health.recordContact(e.sender(), now);
             replica.received(e.sender(), message);
         }
     }
 
-    public void lost(UUID peer) {
+    public void onPeerLost(UUID peer) {
         health.lost(peer);
     }
 
@@ -227,93 +227,95 @@ public final class Membership {
                                 && m.raftAddress().equals(e.senderAddress()));
     }
 
-    private HelloAnswer introduction(boolean knowsAsker, String asked) {
+    private HelloResponse helloResponse(boolean knowsRequester, String probedAddress) {
         UUID leader = consensus.leader();
         Member leading = leader == null ? null : consensus.member(leader);
-        return new HelloAnswer(
+        return new HelloResponse(
                 self.name(),
                 self.raftAddress(),
                 self.httpAddress(),
                 cluster.id(),
-                knowsAsker,
+                knowsRequester,
                 leading == null ? "" : leading.id(),
                 leading == null ? "" : leading.raftAddress(),
-                asked);
+                probedAddress);
     }
 
-    private void introduced(Envelope e, HelloAnswer answer, long now) {
-        String objection = filter.objection(e, answer);
+    private void onHelloResponse(Envelope e, HelloResponse response, long now) {
+        String objection = filter.checkRecoveryConflict(e, response);
         if (objection != null) {
             replica.fatal(new IllegalStateException(objection));
             return;
         }
-        if (filter.isClaim(e, answer)) {
-            MembershipException mistake = filter.claimed(e, answer);
-            if (mistake != null) {
-                replica.fatal(mistake);
+        if (filter.isClaim(e, response)) {
+            MembershipException conflict = filter.resolveClaim(e, response);
+            if (conflict != null) {
+                replica.fatal(conflict);
             }
             return;
         }
-        String leftBehind = filter.leftBehind(consensus.configuration(), e, answer);
+        String leftBehind = filter.checkLeftBehind(consensus.configuration(), e, response);
         if (leftBehind != null && consensus.leader() == null) {
             replica.fatal(new IllegalStateException(leftBehind));
             return;
         }
         if ((consensus.leader() == null || cluster.leaving())
-                && !answer.leaderRaftAddress().isEmpty()
-                && Objects.equals(answer.clusterId(), cluster.id())) {
+                && !response.leaderRaftAddress().isEmpty()
+                && Objects.equals(response.clusterId(), cluster.id())) {
             // The leader may be newer than all members that this node knows, and may not know this node's address. If
             // it has removed this node, it responds with that.
-            peers.send(answer.leaderRaftAddress(), null, new Presence(health.full(self.incarnation(), now)));
+            peers.send(response.leaderRaftAddress(), null, new Presence(health.isDiskFull(self.incarnation(), now)));
         }
-        discovery.heard(e.sender(), answer, now);
-        changes.heard(e.sender(), answer, now);
+        discovery.onHelloResponse(e.sender(), response, now);
+        changes.onHelloResponse(e.sender(), response, now);
     }
 
     /** Bootstraps a cluster with the configuration {@code first}. Durable when this returns. */
-    private void found(Configuration first, long now) {
+    private void bootstrap(Configuration first, long now) {
         Consensus.bootstrap(log, first, 0);
         log.sync();
-        cluster.founded(first.clusterId());
+        cluster.onBootstrapped(first.clusterId());
         consensus.restart(now);
-        replica.founded();
+        replica.onBootstrapped();
     }
 
-    private boolean leads() {
+    private boolean isLeader() {
         return consensus.role() == RaftRole.LEADER;
     }
 
     /** Handles a join or removal request. Members send theirs to the leader; this node relays those of non-members. */
-    private void asked(UUID from, String id, String replyTo, Admin request, long now) {
+    private void onAdminRequest(UUID from, String id, String replyTo, Admin request, long now) {
         boolean joinsItself = request.kind() == Admin.Kind.JOIN && request.id().equals(id);
-        if (peers.areVerified() && consensus.member(from) == null && !joinsItself) {
-            String refusal = id + " is not a member, and so can only join itself: send other requests through a member";
-            peers.send(replyTo, from, new AdminAnswer(request.requestId(), AdminAnswer.Outcome.CONFLICT, refusal));
+        if (peers.areAuthenticated() && consensus.member(from) == null && !joinsItself) {
+            String rejection =
+                    id + " is not a member, and so can only join itself: send other requests through a member";
+            peers.send(
+                    replyTo, from, new AdminResponse(request.requestId(), AdminResponse.Outcome.CONFLICT, rejection));
             return;
         }
-        if (leads() || consensus.member(from) != null) {
-            changes.requested(from, replyTo, request, now);
+        if (isLeader() || consensus.member(from) != null) {
+            changes.onRequest(from, replyTo, request, now);
             return;
         }
-        var one = new PassedOn(from, request.requestId(), request.raftAddress());
-        if (!passedOn.add(one)) {
+        var key = new RelayedRequest(from, request.requestId(), request.raftAddress());
+        if (!relayed.add(key)) {
             return; // a retry: the response is sent when the first attempt completes
         }
         CompletableFuture<JoinOutcome> outcome = new CompletableFuture<>();
         long deadline = now + TimeUnit.MILLISECONDS.toNanos(request.timeoutMillis());
         var unused = outcome.whenComplete((done, failure) -> {
-            passedOn.remove(one);
-            peers.send(replyTo, from, MembershipRequests.answer(request.requestId(), done, failure));
+            relayed.remove(key);
+            peers.send(replyTo, from, MembershipRequests.toResponse(request.requestId(), done, failure));
         });
         requests.add(request.kind(), request.id(), request.raftAddress(), request.force(), outcome, deadline, now);
     }
 
-    private void answered(UUID from, AdminAnswer answer, long now) {
-        if (answer.requestId() == MembershipRequests.BY_NEWCOMER) {
-            removedBy = answer.outcome() == AdminAnswer.Outcome.UNKNOWN_MEMBER ? from : removedBy;
-            cluster.joinAnswered(answer, now);
+    private void onAdminResponse(UUID from, AdminResponse response, long now) {
+        if (response.requestId() == MembershipRequests.SELF_JOIN_REQUEST_ID) {
+            removedBy = response.outcome() == AdminResponse.Outcome.UNKNOWN_MEMBER ? from : removedBy;
+            cluster.onJoinResponse(response, now);
         } else {
-            requests.answered(answer);
+            requests.onResponse(response);
         }
     }
 
@@ -323,28 +325,28 @@ public final class Membership {
         return removedBy != null && (leader == null || cluster.leaving()) ? removedBy : leader;
     }
 
-    private void toLeader(Admin request, long now) {
+    private void sendToLeader(Admin request, long now) {
         UUID leader = leader();
         if (self.incarnation().equals(leader)) {
-            changes.requested(self.incarnation(), self.raftAddress(), request, now);
+            changes.onRequest(self.incarnation(), self.raftAddress(), request, now);
         } else if (leader != null) {
             peers.send(leader, request);
         }
     }
 
-    private void hello(String raftAddress, long now) {
+    private void sendHello(String raftAddress, long now) {
         if (raftAddress.equals(self.raftAddress())) {
-            changes.heard(self.incarnation(), introduction(false, raftAddress), now);
+            changes.onHelloResponse(self.incarnation(), helloResponse(false, raftAddress), now);
         } else {
             peers.send(raftAddress, null, new Hello(raftAddress));
         }
     }
 
-    private void answer(UUID requester, String raftAddress, AdminAnswer answer) {
+    private void respond(UUID requester, String raftAddress, AdminResponse response) {
         if (self.incarnation().equals(requester)) {
-            requests.answered(answer);
+            requests.onResponse(response);
         } else {
-            peers.send(raftAddress, requester, answer);
+            peers.send(raftAddress, requester, response);
         }
     }
 
@@ -382,20 +384,20 @@ public final class Membership {
         removedBy = newest.member(self.incarnation()) == null ? removedBy : null;
         cluster.configurationChanged(newest);
         formats.update(newest, peers::formatLevel);
-        notePeers();
+        updatePeerIds();
         replica.membersChanged();
     }
 
     /** Called when the known leader has changed, possibly to none. */
     public void leaderChanged() {
-        notePeers();
+        updatePeerIds();
     }
 
-    public void deposed() {
-        changes.deposed();
+    public void onLeadershipLost() {
+        changes.onLeadershipLost();
     }
 
-    private void notePeers() {
+    private void updatePeerIds() {
         Configuration configuration = consensus.configuration();
         if (configuration != null) {
             Map<UUID, String> peersNow = new HashMap<>();
@@ -404,19 +406,19 @@ public final class Membership {
                 peersNow.put(leader, "");
             }
             configuration.members().forEach(m -> peersNow.put(m.incarnation(), m.id()));
-            known = peersNow;
+            peerIds = peersNow;
         }
     }
 
     /** Whether that server is a member or the leader; true while no members are known. Thread-safe. */
     public boolean isPeer(UUID server) {
-        Map<UUID, String> members = known;
+        Map<UUID, String> members = peerIds;
         return members == null || members.containsKey(server);
     }
 
     /** Returns the id of a member, or null if it is unknown. Thread-safe. */
     public @Nullable String idOf(UUID server) {
-        Map<UUID, String> members = known;
+        Map<UUID, String> members = peerIds;
         String id = members == null ? null : members.get(server);
         return id == null || id.isEmpty() ? null : id;
     }
@@ -431,7 +433,7 @@ public final class Membership {
     }
 
     public void appliedLevel(int level) {
-        formats.applied(level);
+        formats.onApplied(level);
     }
 
     public void send(UUID to, PeerMessage message) {
@@ -457,7 +459,7 @@ public final class Membership {
      * Returns the exception for calls to a removed node. They fail immediately, because the node does not rejoin
      * automatically.
      */
-    public static NoLeaderException removal(String node, Configuration members, @Nullable UUID leaderId) {
+    public static NoLeaderException removedException(String node, Configuration members, @Nullable UUID leaderId) {
         Member leader = leaderId == null ? null : members.member(leaderId);
         String successors = (leader == null ? members.voters() : List.of(leader))
                 .stream()

@@ -1,15 +1,15 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.internal.consensus.Configuration;
-import io.raftqueue.internal.consensus.ConfigurationRefusedException;
+import io.raftqueue.internal.consensus.ConfigurationRejectedException;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.consensus.FollowerStatus;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer.Outcome;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse.Outcome;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,7 +39,7 @@ final class MembershipChanges {
     static final String REMOVED = "its removal was asked for after this join";
 
     /** A joining node retries within this time. */
-    private static final long ASKS_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long JOIN_RETRY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long HELLO_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
     private static final long HELLO_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -49,8 +49,8 @@ final class MembershipChanges {
     private static final long PROMOTION_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** Sends responses to the requester, which may be this node. */
-    interface Answers {
-        void send(UUID requester, String raftAddress, AdminAnswer answer);
+    interface Responder {
+        void send(UUID requester, String raftAddress, AdminResponse response);
     }
 
     private record Verdict(Outcome outcome, String text) {}
@@ -58,14 +58,14 @@ final class MembershipChanges {
     private final LocalNode self;
     private final Consensus consensus;
     private final ObjLongConsumer<String> hello;
-    private final Answers answers;
-    private final Reach reach;
+    private final Responder responder;
+    private final Reachability reachability;
     private final Map<MembershipTask.Key, MembershipTask> tasks = new LinkedHashMap<>();
     /**
      * The outcomes of cancelled joins and completed removals. They may be resent if their response was lost, and must
      * not start again.
      */
-    private final Map<MembershipTask.Key, Verdict> ended = new LinkedHashMap<>() {
+    private final Map<MembershipTask.Key, Verdict> finished = new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<MembershipTask.Key, Verdict> eldest) {
             return size() > MAX_TASKS;
@@ -81,28 +81,32 @@ final class MembershipChanges {
      * @param hello sends a Hello to a Raft address, at the given time
      */
     MembershipChanges(
-            LocalNode self, Consensus consensus, ObjLongConsumer<String> hello, Answers answers, Reach reach) {
+            LocalNode self,
+            Consensus consensus,
+            ObjLongConsumer<String> hello,
+            Responder responder,
+            Reachability reachability) {
         this.self = self;
         this.consensus = consensus;
         this.hello = hello;
-        this.answers = answers;
-        this.reach = reach;
+        this.responder = responder;
+        this.reachability = reachability;
     }
 
-    private boolean leads() {
+    private boolean isLeader() {
         return consensus.role() == RaftRole.LEADER;
     }
 
-    void requested(UUID requester, String replyTo, Admin request, long now) {
+    void onRequest(UUID requester, String replyTo, Admin request, long now) {
         MembershipTask.Key key = new MembershipTask.Key(requester, request.requestId());
-        Verdict before = ended.get(key);
+        Verdict before = finished.get(key);
         if (before != null) {
-            answer(new MembershipTask(key, replyTo, request, now), before);
-        } else if (!leads() || (tasks.size() >= MAX_TASKS && !tasks.containsKey(key))) {
-            answers.send(requester, replyTo, new AdminAnswer(request.requestId(), Outcome.TRY_AGAIN, ""));
+            respond(new MembershipTask(key, replyTo, request, now), before);
+        } else if (!isLeader() || (tasks.size() >= MAX_TASKS && !tasks.containsKey(key))) {
+            responder.send(requester, replyTo, new AdminResponse(request.requestId(), Outcome.TRY_AGAIN, ""));
         } else if (!tasks.containsKey(key)) {
             MembershipTask task = new MembershipTask(key, replyTo, request, now);
-            task.begun = request.kind() == Admin.Kind.REMOVE && endJoins(request.id(), now);
+            task.started = request.kind() == Admin.Kind.REMOVE && cancelJoins(request.id(), now);
             tasks.put(key, task);
             tick(now);
         }
@@ -113,7 +117,7 @@ final class MembershipChanges {
      *
      * @return whether there were any
      */
-    private boolean endJoins(String id, long now) {
+    private boolean cancelJoins(String id, long now) {
         boolean any = false;
         for (MembershipTask task : List.copyOf(tasks.values())) {
             if (task.request.kind() == Admin.Kind.JOIN && task.request.id().equals(id)) {
@@ -123,10 +127,10 @@ final class MembershipChanges {
                 if (task.incarnation != null) {
                     removedAt.put(task.incarnation, now);
                 }
-                if (task.key.requestId() != MembershipRequests.BY_NEWCOMER) {
-                    ended.put(task.key, verdict);
+                if (task.key.requestId() != MembershipRequests.SELF_JOIN_REQUEST_ID) {
+                    finished.put(task.key, verdict);
                 }
-                answer(task, verdict);
+                respond(task, verdict);
             }
         }
         return any;
@@ -136,19 +140,19 @@ final class MembershipChanges {
         return conflict(id + " does not join: " + REMOVED + "; join it again if it should be a member");
     }
 
-    void heard(UUID incarnation, HelloAnswer answer, long now) {
+    void onHelloResponse(UUID incarnation, HelloResponse response, long now) {
         for (MembershipTask t : tasks.values()) {
-            if (t.request.raftAddress().equals(answer.asked())) {
+            if (t.request.raftAddress().equals(response.probedAddress())) {
                 t.incarnation = incarnation;
-                t.heard = answer;
+                t.helloResponse = response;
             }
         }
         tick(now);
     }
 
     /** Called when this node loses leadership. Tells all requesters to retry with the next leader. */
-    void deposed() {
-        tasks.values().forEach(t -> answer(t, new Verdict(Outcome.TRY_AGAIN, "")));
+    void onLeadershipLost() {
+        tasks.values().forEach(t -> respond(t, new Verdict(Outcome.TRY_AGAIN, "")));
         tasks.clear();
     }
 
@@ -160,32 +164,32 @@ final class MembershipChanges {
         for (MembershipTask task : List.copyOf(tasks.values())) {
             Verdict verdict = task.request.kind() == Admin.Kind.JOIN ? join(task, now) : remove(task, now);
             if (verdict == null && now - task.deadline >= 0) {
-                verdict = late(task);
+                verdict = timeoutVerdict(task);
                 tasks.remove(task.key);
             }
             if (verdict != null) {
                 tasks.remove(task.key);
-                answer(task, verdict);
+                respond(task, verdict);
             }
         }
         promote(now);
     }
 
-    private void answer(MembershipTask task, Verdict verdict) {
-        answers.send(
+    private void respond(MembershipTask task, Verdict verdict) {
+        responder.send(
                 task.key.requester(),
                 task.replyTo,
-                new AdminAnswer(task.request.requestId(), verdict.outcome(), verdict.text()));
+                new AdminResponse(task.request.requestId(), verdict.outcome(), verdict.text()));
     }
 
     /** Returns the response at the deadline, or null if a change was started, because its outcome is unknown. */
-    private @Nullable Verdict late(MembershipTask task) {
+    private @Nullable Verdict timeoutVerdict(MembershipTask task) {
         if (task.request.kind() == Admin.Kind.JOIN
                 && task.incarnation != null
                 && current().member(task.incarnation) != null) {
             return new Verdict(Outcome.CATCHING_UP, task.request.id() + " is still catching up");
         }
-        if (task.begun) {
+        if (task.started) {
             return null;
         }
         return new Verdict(
@@ -197,38 +201,43 @@ final class MembershipChanges {
     }
 
     private @Nullable Verdict join(MembershipTask task, long now) {
-        Admin asked = task.request;
-        HelloAnswer heard = task.heard;
+        Admin request = task.request;
+        HelloResponse helloResponse = task.helloResponse;
         UUID incarnation = task.incarnation;
-        if (heard == null || incarnation == null) {
+        if (helloResponse == null || incarnation == null) {
             return contact(task, now);
         }
-        if (!heard.id().equals(asked.id())) {
-            return conflict("the node at " + asked.raftAddress() + " is " + heard.id() + ", not " + asked.id());
+        if (!helloResponse.id().equals(request.id())) {
+            return conflict(
+                    "the node at " + request.raftAddress() + " is " + helloResponse.id() + ", not " + request.id());
         }
-        if (!heard.raftAddress().equals(asked.raftAddress())) {
-            return conflict(asked.id() + " responds at " + asked.raftAddress() + ", but advertises "
-                    + heard.raftAddress() + " as its address: join it by that address");
+        if (!helloResponse.raftAddress().equals(request.raftAddress())) {
+            return conflict(request.id() + " responds at " + request.raftAddress() + ", but advertises "
+                    + helloResponse.raftAddress() + " as its address: join it by that address");
         }
-        removedAt.values().removeIf(at -> now - at >= ASKS_AGAIN_NANOS);
+        removedAt.values().removeIf(at -> now - at >= JOIN_RETRY_NANOS);
         if (removedAt.containsKey(incarnation)) {
-            return removedMeanwhile(asked.id());
+            return removedMeanwhile(request.id());
         }
         UUID cluster = current().clusterId();
-        if (heard.clusterId() != null && !heard.clusterId().equals(cluster)) {
-            return conflict(asked.id() + " at " + asked.raftAddress() + " belongs to cluster "
-                    + ClusterIdentity.brief(heard.clusterId()) + ", not to this one ("
-                    + ClusterIdentity.brief(cluster) + "): its data directory holds that cluster's data");
+        if (helloResponse.clusterId() != null && !helloResponse.clusterId().equals(cluster)) {
+            return conflict(request.id() + " at " + request.raftAddress() + " belongs to cluster "
+                    + ClusterIdentity.shortId(helloResponse.clusterId()) + ", not to this one ("
+                    + ClusterIdentity.shortId(cluster) + "): its data directory holds that cluster's data");
         }
         Member known = current().member(incarnation);
         Member wanted = new Member(
-                asked.id(), incarnation, asked.raftAddress(), heard.httpAddress(), known != null && known.voter());
-        Verdict taken = taken(wanted, known != null, now);
-        if (taken != null) {
-            return taken;
+                request.id(),
+                incarnation,
+                request.raftAddress(),
+                helloResponse.httpAddress(),
+                known != null && known.voter());
+        Verdict inUse = checkNotInUse(wanted, known != null, now);
+        if (inUse != null) {
+            return inUse;
         }
         if (!wanted.equals(known)) {
-            Configuration next = withoutName(wanted).with(wanted);
+            Configuration next = withoutReplaced(wanted).with(wanted);
             return next.members().size() > MAX_MEMBERS
                     ? conflict("the cluster has " + MAX_MEMBERS + " members, which is the maximum")
                     : change(task, next, false, now);
@@ -245,16 +254,16 @@ final class MembershipChanges {
             if (member) {
                 return new Verdict(Outcome.DONE, "");
             }
-            String silence = "no RaftQueue node responds at " + task.request.raftAddress();
+            String noResponse = "no RaftQueue node responds at " + task.request.raftAddress();
             for (Member m : current().members()) {
                 if (m.id().equals(task.request.id()) && !m.raftAddress().equals(task.request.raftAddress())) {
-                    return conflict(silence + ", and " + m.id() + " is a member at " + m.raftAddress()
+                    return conflict(noResponse + ", and " + m.id() + " is a member at " + m.raftAddress()
                             + ": give that address, or start it at the new one first");
                 }
             }
             return new Verdict(
                     Outcome.UNREACHABLE,
-                    silence + "; nothing was changed: start it, or check that this is its Raft address (-raddr)");
+                    noResponse + "; nothing was changed: start it, or check that this is its Raft address (-raddr)");
         }
         if (!task.contacted || now - task.contactedAt >= HELLO_PAUSE_NANOS) {
             task.contacted = true;
@@ -268,7 +277,7 @@ final class MembershipChanges {
      * Rejects an address or id that another member has; returns null if both are free. If {@code moved}, the member
      * itself responded at the new address, so its former owner has moved too, or is down.
      */
-    private @Nullable Verdict taken(Member wanted, boolean moved, long now) {
+    private @Nullable Verdict checkNotInUse(Member wanted, boolean moved, long now) {
         for (Member m : current().members()) {
             if (m.incarnation().equals(wanted.incarnation())) {
                 continue;
@@ -276,7 +285,7 @@ final class MembershipChanges {
             boolean sameAddress = m.raftAddress().equals(wanted.raftAddress());
             if (m.id().equals(wanted.id()) && !sameAddress) {
                 return conflict(wanted.id() + " is a member at " + m.raftAddress()
-                        + (reach.reaches(m, now)
+                        + (reachability.isReachable(m, now)
                                 ? ", and runs there: give the node at " + wanted.raftAddress()
                                         + " another id and an empty directory"
                                 : ", and is unreachable there: if it moved to " + wanted.raftAddress()
@@ -294,7 +303,7 @@ final class MembershipChanges {
      * Returns the configuration without members of the same name but a different disk, which are being replaced. This
      * is one step with adding the new learner, so that the cluster always knows the node, even if the leader fails.
      */
-    private Configuration withoutName(Member wanted) {
+    private Configuration withoutReplaced(Member wanted) {
         Configuration next = current();
         for (Member m : current().members()) {
             if (m.id().equals(wanted.id()) && !m.incarnation().equals(wanted.incarnation())) {
@@ -305,40 +314,43 @@ final class MembershipChanges {
     }
 
     private @Nullable Verdict remove(MembershipTask task, long now) {
-        Member gone = current().members().stream()
+        Member target = current().members().stream()
                 .filter(m -> m.id().equals(task.request.id()))
                 .findFirst()
                 .orElse(null);
-        if (gone == null) {
+        if (target == null) {
             if (!consensus.configurationCommitted()) {
                 return null;
             }
             Verdict done = new Verdict(Outcome.DONE, "");
-            if (task.begun) {
-                ended.put(task.key, done); // if this response is lost, the request is resent
+            if (task.started) {
+                finished.put(task.key, done); // if this response is lost, the request is resent
             }
-            return task.begun ? done : new Verdict(Outcome.UNKNOWN_MEMBER, "no member is called " + task.request.id());
+            return task.started
+                    ? done
+                    : new Verdict(Outcome.UNKNOWN_MEMBER, "no member is called " + task.request.id());
         }
-        if (current().without(gone.incarnation()).voters().isEmpty()) {
+        if (current().without(target.incarnation()).voters().isEmpty()) {
             return conflict(
-                    gone.id() + " is the only voter, and has the only copy of all messages: join another node first");
+                    target.id() + " is the only voter, and has the only copy of all messages: join another node first");
         }
-        if (gone.incarnation().equals(self.incarnation())) {
-            reach.handOver(any -> true, now); // the request is sent again to the next leader, which removes this one
+        if (target.incarnation().equals(self.incarnation())) {
+            reachability.transferLeadership(
+                    any -> true, now); // the request is sent again to the next leader, which removes this one
             return null;
         }
-        if (!gone.voter()) {
-            removedAt.put(gone.incarnation(), now);
+        if (!target.voter()) {
+            removedAt.put(target.incarnation(), now);
         }
-        return change(task, current().without(gone.incarnation()), task.request.force(), now);
+        return change(task, current().without(target.incarnation()), task.request.force(), now);
     }
 
     private @Nullable Verdict change(MembershipTask task, Configuration next, boolean force, long now) {
         long before = consensus.configurationIndex();
         boolean early = now - task.since < FIRST_CONTACT_NANOS && now - task.deadline < 0;
-        Verdict refused = change(next, force, early, now);
-        task.begun |= consensus.configurationIndex() != before;
-        return refused;
+        Verdict rejection = change(next, force, early, now);
+        task.started |= consensus.configurationIndex() != before;
+        return rejection;
     }
 
     /** Changes the configuration. Returns the rejection, or null if the change was started or has to be retried. */
@@ -346,7 +358,7 @@ final class MembershipChanges {
         try {
             consensus.changeConfiguration(next, force, now);
             return null;
-        } catch (ConfigurationRefusedException e) {
+        } catch (ConfigurationRejectedException e) {
             return switch (e.reason()) {
                 case NOT_LEADER, NOT_YET_SERVING, CHANGE_RUNNING, NOT_CAUGHT_UP, NO_ROOM -> null;
                 case WOULD_LOSE_MAJORITY -> early ? null : conflict(e.getMessage());

@@ -9,7 +9,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Consensus;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,23 +32,23 @@ public final class MembershipRequests {
     static final int MAX_PENDING = 256;
 
     /** The request id of a node that asks to join. Requests of members have larger ids. */
-    public static final long BY_NEWCOMER = 0;
+    public static final long SELF_JOIN_REQUEST_ID = 0;
 
     private static final class Pending {
         final Admin request;
         final CompletableFuture<JoinOutcome> caller;
         final long since;
         final long deadline;
-        final boolean known;
+        final boolean wasMember;
         boolean sent;
         long sentAt;
 
-        Pending(Admin request, CompletableFuture<JoinOutcome> caller, long since, long deadline, boolean known) {
+        Pending(Admin request, CompletableFuture<JoinOutcome> caller, long since, long deadline, boolean wasMember) {
             this.request = request;
             this.caller = caller;
             this.since = since;
             this.deadline = deadline;
-            this.known = known;
+            this.wasMember = wasMember;
         }
     }
 
@@ -95,11 +95,15 @@ public final class MembershipRequests {
         pending.put(
                 requestId,
                 new Pending(
-                        new Admin(requestId, kind, id, raftAddress, force, millis), caller, now, deadline, knows(id)));
+                        new Admin(requestId, kind, id, raftAddress, force, millis),
+                        caller,
+                        now,
+                        deadline,
+                        isMember(id)));
         tick(now);
     }
 
-    private boolean knows(String id) {
+    private boolean isMember(String id) {
         Configuration configuration = consensus.configuration();
         return configuration != null && configuration.members().stream().anyMatch(m -> m.id().equals(id));
     }
@@ -109,13 +113,13 @@ public final class MembershipRequests {
             // The leader responds at the deadline. If it does not, this node fails the request a little later.
             if (now - p.deadline >= (p.sent ? RESEND_NANOS : 0)) {
                 pending.remove(p.request.requestId());
-                String what = describe(p.request) + " got no response from a leader within "
-                        + TimeText.about(TimeUnit.NANOSECONDS.toMillis(now - p.since)) + "; repeating it is safe ("
+                String message = describe(p.request) + " got no response from a leader within "
+                        + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(now - p.since)) + "; repeating it is safe ("
                         + state.get()
                         + ")";
                 // The leader may have started the change.
                 p.caller.completeExceptionally(
-                        p.sent ? new OutcomeUnknownException(what) : new NoLeaderException(what));
+                        p.sent ? new OutcomeUnknownException(message) : new NoLeaderException(message));
             } else if (hasLeader.getAsBoolean() && (!p.sent || now - p.sentAt >= RESEND_NANOS)) {
                 p.sent = true;
                 p.sentAt = now;
@@ -129,48 +133,48 @@ public final class MembershipRequests {
         tick(now);
     }
 
-    void answered(AdminAnswer answer) {
-        Pending p = pending.get(answer.requestId());
-        if (p == null || answer.outcome() == AdminAnswer.Outcome.TRY_AGAIN) {
+    void onResponse(AdminResponse response) {
+        Pending p = pending.get(response.requestId());
+        if (p == null || response.outcome() == AdminResponse.Outcome.TRY_AGAIN) {
             return; // tick() sends it again
         }
-        pending.remove(answer.requestId());
-        switch (answer.outcome()) {
+        pending.remove(response.requestId());
+        switch (response.outcome()) {
             case DONE -> p.caller.complete(JoinOutcome.VOTER);
             case CATCHING_UP -> p.caller.complete(JoinOutcome.CATCHING_UP);
             case UNREACHABLE ->
-                p.caller.completeExceptionally(new MembershipException(Reason.UNREACHABLE, answer.text()));
+                p.caller.completeExceptionally(new MembershipException(Reason.UNREACHABLE, response.text()));
             case UNKNOWN_MEMBER -> {
-                if (p.known) { // removed by a leader that stepped down before it could respond
+                if (p.wasMember) { // removed by a leader that stepped down before it could respond
                     p.caller.complete(JoinOutcome.VOTER);
                 } else {
-                    p.caller.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, answer.text()));
+                    p.caller.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, response.text()));
                 }
             }
-            default -> p.caller.completeExceptionally(new MembershipException(Reason.CONFLICT, answer.text()));
+            default -> p.caller.completeExceptionally(new MembershipException(Reason.CONFLICT, response.text()));
         }
     }
 
     /** Converts the outcome of a request into the response for the requester. */
-    static AdminAnswer answer(long requestId, @Nullable JoinOutcome done, @Nullable Throwable failure) {
+    static AdminResponse toResponse(long requestId, @Nullable JoinOutcome done, @Nullable Throwable failure) {
         if (failure == null) {
-            return new AdminAnswer(
+            return new AdminResponse(
                     requestId,
-                    done == JoinOutcome.VOTER ? AdminAnswer.Outcome.DONE : AdminAnswer.Outcome.CATCHING_UP,
+                    done == JoinOutcome.VOTER ? AdminResponse.Outcome.DONE : AdminResponse.Outcome.CATCHING_UP,
                     "");
         }
         String text = String.valueOf(failure.getMessage());
         if (failure instanceof MembershipException e) {
-            return new AdminAnswer(
+            return new AdminResponse(
                     requestId,
                     switch (e.reason()) {
-                        case UNREACHABLE -> AdminAnswer.Outcome.UNREACHABLE;
-                        case CONFLICT -> AdminAnswer.Outcome.CONFLICT;
-                        case UNKNOWN_MEMBER -> AdminAnswer.Outcome.UNKNOWN_MEMBER;
+                        case UNREACHABLE -> AdminResponse.Outcome.UNREACHABLE;
+                        case CONFLICT -> AdminResponse.Outcome.CONFLICT;
+                        case UNKNOWN_MEMBER -> AdminResponse.Outcome.UNKNOWN_MEMBER;
                     },
                     text);
         }
-        return new AdminAnswer(requestId, AdminAnswer.Outcome.TRY_AGAIN, text);
+        return new AdminResponse(requestId, AdminResponse.Outcome.TRY_AGAIN, text);
     }
 
     private static String describe(Admin request) {

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.membership;
 
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +21,12 @@ final class MembershipTask {
     UUID incarnation;
 
     @Nullable
-    HelloAnswer heard;
+    HelloResponse helloResponse;
 
     boolean contacted;
     long contactedAt;
     /** Whether a change was appended for it, committed or not. */
-    boolean begun;
+    boolean started;
 
     MembershipTask(Key key, String replyTo, Admin request, long now) {
         this.key = key;

@@ -6,7 +6,7 @@ import io.raftqueue.internal.log.NodeIdentity;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -22,18 +22,18 @@ import org.slf4j.LoggerFactory;
  */
 final class MessageFilter {
     private static final Logger LOG = LoggerFactory.getLogger(MessageFilter.class);
-    private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final int MOST_ASKED = 16;
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int MAX_PROBED = 16;
 
     private final LocalNode self;
     private final ClusterIdentity cluster;
     private final Peers peers;
-    private long askedAt;
+    private long probedAt;
     /** The servers that were recently asked whether this node is a member of their cluster. */
-    private final Set<UUID> asked = new HashSet<>();
+    private final Set<UUID> probed = new HashSet<>();
 
-    private @Nullable UUID warnedOf;
-    private final LimitedWarnings ofOtherClusters = new LimitedWarnings(5, LOG::warn);
+    private @Nullable UUID warnedCluster;
+    private final LimitedWarnings foreignClusterWarnings = new LimitedWarnings(5, LOG::warn);
     private @Nullable UUID claimedBy;
 
     MessageFilter(LocalNode self, ClusterIdentity cluster, Peers peers) {
@@ -47,22 +47,22 @@ final class MessageFilter {
         return e.target() == null || e.target().equals(self.incarnation());
     }
 
-    boolean isOfOwnCluster(Envelope e, UUID itsCluster, long now) {
-        forAnotherDisk(e, itsCluster, now);
-        return itsCluster.equals(cluster.id());
+    boolean isOfOwnCluster(Envelope e, UUID senderCluster, long now) {
+        probeSender(e, senderCluster, now);
+        return senderCluster.equals(cluster.id());
     }
 
     /** Whether to accept a message between members. A node without a cluster adopts the sender's. */
-    boolean passes(Envelope e, UUID itsCluster, long now) {
-        UUID own = cluster.id();
+    boolean accepts(Envelope e, UUID senderCluster, long now) {
+        UUID localCluster = cluster.id();
         if (!self.incarnation().equals(e.target())) {
-            forAnotherDisk(e, itsCluster, now);
+            probeSender(e, senderCluster, now);
             return false;
         }
-        if (own == null) {
-            cluster.adopt(itsCluster);
-        } else if (!own.equals(itsCluster)) {
-            warn(e, own, itsCluster, now);
+        if (localCluster == null) {
+            cluster.adopt(senderCluster);
+        } else if (!localCluster.equals(senderCluster)) {
+            warn(e, localCluster, senderCluster, now);
             return false;
         }
         return true;
@@ -72,29 +72,29 @@ final class MessageFilter {
      * Probes a sender whose cluster has a member with a different disk at this address. That may be a foreign cluster,
      * or the one that this node was in before it lost its data.
      */
-    private void forAnotherDisk(Envelope e, UUID itsCluster, long now) {
-        boolean atHome = itsCluster.equals(cluster.id()) && cluster.settled(now);
-        if (!atHome && (asked.isEmpty() || now - askedAt >= ASK_NANOS)) {
-            if (asked.isEmpty() && !cluster.listenedLongEnough()) {
-                cluster.listenAnew(); // allow time for the response
+    private void probeSender(Envelope e, UUID senderCluster, long now) {
+        boolean settledInCluster = senderCluster.equals(cluster.id()) && cluster.isSettled(now);
+        if (!settledInCluster && (probed.isEmpty() || now - probedAt >= PROBE_INTERVAL_NANOS)) {
+            if (probed.isEmpty() && !cluster.listenedLongEnough()) {
+                cluster.restartListening(); // allow time for the response
             }
-            if (asked.size() >= MOST_ASKED) {
-                asked.clear();
+            if (probed.size() >= MAX_PROBED) {
+                probed.clear();
             }
-            asked.add(e.sender());
-            askedAt = now;
+            probed.add(e.sender());
+            probedAt = now;
             peers.send(e.senderAddress(), e.sender(), new Hello(e.senderAddress()));
         }
     }
 
     /** Whether the response shows that another cluster has this node as a member, with a different disk. */
-    boolean isClaim(Envelope e, HelloAnswer answer) {
-        UUID own = cluster.id();
-        return own != null
-                && answer.clusterId() != null
-                && !answer.clusterId().equals(own)
-                && answer.knowsAsker()
-                && asked.contains(e.sender());
+    boolean isClaim(Envelope e, HelloResponse response) {
+        UUID localCluster = cluster.id();
+        return localCluster != null
+                && response.clusterId() != null
+                && !response.clusterId().equals(localCluster)
+                && response.knowsRequester()
+                && probed.contains(e.sender());
     }
 
     /**
@@ -105,34 +105,34 @@ final class MessageFilter {
      * @return the reason why this node must stop, or null
      */
     @Nullable
-    MembershipException claimed(Envelope e, HelloAnswer answer) {
-        String theirs = ClusterIdentity.brief(answer.clusterId());
+    MembershipException resolveClaim(Envelope e, HelloResponse response) {
+        String otherCluster = ClusterIdentity.shortId(response.clusterId());
         if (cluster.mayBeInWrongCluster()) {
             if (!cluster.everythingApplied()) {
                 return null; // that member sends again within a second
             }
-            String leader = answer.leaderId().isEmpty()
+            String leader = response.leaderId().isEmpty()
                     ? "no leader at the moment"
-                    : "leader " + answer.leaderId() + ", " + answer.leaderRaftAddress();
+                    : "leader " + response.leaderId() + ", " + response.leaderRaftAddress();
             return new MembershipException(
                     MembershipException.Reason.CONFLICT,
-                    self.name() + " belongs to cluster " + theirs + " (" + leader + ") but " + self.directory()
+                    self.name() + " belongs to cluster " + otherCluster + " (" + leader + ") but " + self.directory()
                             + (self.identity().epoch() == 1
                                     ? " is empty:"
                                     : " has another one without messages: empty it, and")
                             + " start it without -leader, with -paddr="
-                            + (answer.httpAddress().isEmpty() ? answer.raftAddress() : answer.httpAddress()));
+                            + (response.httpAddress().isEmpty() ? response.raftAddress() : response.httpAddress()));
         }
-        if (answer.clusterId() != null && !answer.clusterId().equals(claimedBy)) {
-            claimedBy = answer.clusterId();
+        if (response.clusterId() != null && !response.clusterId().equals(claimedBy)) {
+            claimedBy = response.clusterId();
             LOG.warn(
                     "{} at {} considers this node a member of its cluster {}, but it belongs to cluster "
                             + "{}, and both have data: see \"A second cluster\" in "
                             + "server-launcher/docs/troubleshooting.md",
                     e.senderId(),
                     e.senderAddress(),
-                    theirs,
-                    ClusterIdentity.brief(cluster.id()));
+                    otherCluster,
+                    ClusterIdentity.shortId(cluster.id()));
         }
         return null;
     }
@@ -142,14 +142,14 @@ final class MessageFilter {
      * node kept running, the old cluster could resume as well once enough of its members came back.
      */
     @Nullable
-    String leftBehind(@Nullable Configuration members, Envelope e, HelloAnswer answer) {
-        UUID next = answer.clusterId();
+    String checkLeftBehind(@Nullable Configuration members, Envelope e, HelloResponse response) {
+        UUID next = response.clusterId();
         boolean recovered = next != null && !next.equals(cluster.id()) && NodeIdentity.isOfGeneration(next);
         if (!recovered || members == null || members.member(e.sender()) == null) {
             return null;
         }
         return e.senderId() + " at " + e.senderAddress() + " was recovered, and continued without " + self.name()
-                + " as cluster " + ClusterIdentity.brief(next) + ": move " + self.directory()
+                + " as cluster " + ClusterIdentity.shortId(next) + ": move " + self.directory()
                 + " away, and start this node with an empty one; messages that only the old one has can be exported";
     }
 
@@ -158,28 +158,29 @@ final class MessageFilter {
      * cluster or because it was also recovered.
      */
     @Nullable
-    String objection(Envelope e, HelloAnswer answer) {
-        UUID theirs = answer.clusterId();
-        boolean serves = theirs != null
-                && !theirs.equals(cluster.id())
-                && !answer.leaderId().isEmpty();
+    String checkRecoveryConflict(Envelope e, HelloResponse response) {
+        UUID otherCluster = response.clusterId();
+        boolean serves = otherCluster != null
+                && !otherCluster.equals(cluster.id())
+                && !response.leaderId().isEmpty();
         if (!serves
-                || cluster.left().stream()
+                || cluster.formerPeers().stream()
                         .noneMatch(member -> member.incarnation().equals(e.sender()))) {
             return null;
         }
         return self.name() + " was recovered, but " + e.senderId() + " at " + e.senderAddress() + " serves in cluster "
-                + ClusterIdentity.brief(theirs) + ", and only one can continue: move " + self.directory()
+                + ClusterIdentity.shortId(otherCluster) + ", and only one can continue: move " + self.directory()
                 + " away, and start this node with an empty one, or stop the other one first; messages that only one has can be"
                 + " exported";
     }
 
-    private void warn(Envelope e, UUID own, UUID itsCluster, long now) {
-        if (!itsCluster.equals(warnedOf)) {
-            warnedOf = itsCluster;
-            ofOtherClusters.add(
+    private void warn(Envelope e, UUID localCluster, UUID senderCluster, long now) {
+        if (!senderCluster.equals(warnedCluster)) {
+            warnedCluster = senderCluster;
+            foreignClusterWarnings.add(
                     e.senderId() + " at " + e.senderAddress() + " belongs to cluster "
-                            + ClusterIdentity.brief(itsCluster) + ", this node to " + ClusterIdentity.brief(own)
+                            + ClusterIdentity.shortId(senderCluster) + ", this node to "
+                            + ClusterIdentity.shortId(localCluster)
                             + ": its messages are ignored",
                     now);
         }

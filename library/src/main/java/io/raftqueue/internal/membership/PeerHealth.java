@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
  * sends early; votes and acknowledgements do not depend on it. Owned by the Raft thread.
  */
 public final class PeerHealth {
-    private static final long TELL_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long ANNOUNCE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private record Seen(long at, boolean storageFull, boolean lost) {
-        boolean present(long now) {
-            return !lost && now - at < ABSENT_NANOS;
+        boolean isUp(long now) {
+            return !lost && now - at < TIMEOUT_NANOS;
         }
     }
 
@@ -38,11 +38,11 @@ public final class PeerHealth {
         this.send = send;
     }
 
-    void heard(UUID member, boolean storageFull, long now) {
+    void recordContact(UUID member, boolean storageFull, long now) {
         seen.put(member, new Seen(now, storageFull, false));
     }
 
-    void heard(UUID member, long now) {
+    void recordContact(UUID member, long now) {
         Seen before = seen.get(member);
         seen.put(member, new Seen(now, before != null && before.storageFull(), false));
     }
@@ -53,9 +53,9 @@ public final class PeerHealth {
     }
 
     void tick(@Nullable Configuration configuration, boolean storageFull, long now) {
-        boolean news = storageFull != selfFull;
+        boolean changed = storageFull != selfFull;
         selfFull = storageFull;
-        if (configuration == null || (sent && !news && now - sentAt < TELL_NANOS)) {
+        if (configuration == null || (sent && !changed && now - sentAt < ANNOUNCE_INTERVAL_NANOS)) {
             return;
         }
         sent = true;
@@ -69,14 +69,14 @@ public final class PeerHealth {
     }
 
     /** Nanoseconds since the member's last message; -1 if there was none. */
-    public long silence(UUID member, long now) {
+    public long silenceNanos(UUID member, long now) {
         Seen s = seen.get(member);
         return s == null ? -1 : now - s.at();
     }
 
-    public boolean present(UUID member, long now) {
+    public boolean isUp(UUID member, long now) {
         Seen s = seen.get(member);
-        return member.equals(self) || (s != null && s.present(now));
+        return member.equals(self) || (s != null && s.isUp(now));
     }
 
     /** Whether the leader's disk is nearly full, or the voters with free space are not a majority. */
@@ -84,11 +84,11 @@ public final class PeerHealth {
         if (configuration == null) {
             return selfFull;
         }
-        int withRoom = 0;
+        int withSpace = 0;
         for (Member m : configuration.voters()) {
-            withRoom += full(m.incarnation(), now) ? 0 : 1;
+            withSpace += isDiskFull(m.incarnation(), now) ? 0 : 1;
         }
-        return withRoom < configuration.majority() || (leader != null && full(leader, now));
+        return withSpace < configuration.majority() || (leader != null && isDiskFull(leader, now));
     }
 
     /** Returns the names of the members whose disks are nearly full. */
@@ -96,16 +96,16 @@ public final class PeerHealth {
         return configuration == null
                 ? List.of()
                 : configuration.members().stream()
-                        .filter(m -> full(m.incarnation(), now))
+                        .filter(m -> isDiskFull(m.incarnation(), now))
                         .map(Member::id)
                         .toList();
     }
 
-    public boolean full(UUID member, long now) {
+    public boolean isDiskFull(UUID member, long now) {
         if (member.equals(self)) {
             return selfFull;
         }
         Seen s = seen.get(member);
-        return s != null && s.storageFull() && s.present(now);
+        return s != null && s.storageFull() && s.isUp(now);
     }
 }

@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  * a member may have moved. Owned by the Raft thread.
  */
 final class Peers {
-    private static final int REMEMBERED = 64;
+    private static final int MAX_ADDRESSES = 64;
 
     private final LocalNode self;
     private final PeerNetwork network;
     private final Consensus consensus;
     private final ClusterIdentity cluster;
     /** The addresses of the most recent senders. */
-    private final Map<UUID, String> heardAt = new LinkedHashMap<>(64, 0.75f, true) {
+    private final Map<UUID, String> lastAddresses = new LinkedHashMap<>(64, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<UUID, String> eldest) {
-            return size() > REMEMBERED;
+            return size() > MAX_ADDRESSES;
         }
     };
 
@@ -38,8 +38,8 @@ final class Peers {
         this.cluster = cluster;
     }
 
-    void heard(UUID peer, String raftAddress) {
-        heardAt.put(peer, raftAddress);
+    void recordAddress(UUID peer, String raftAddress) {
+        lastAddresses.put(peer, raftAddress);
     }
 
     /** @param to null if it is not known which node listens at this address */
@@ -55,16 +55,16 @@ final class Peers {
 
     /** Sends nothing if the address is not known, neither from {@code record} nor from a message. */
     void send(UUID to, @Nullable Member record, PeerMessage message) {
-        String heard = heardAt.get(to);
-        String address = heard != null ? heard : record != null ? record.raftAddress() : null;
+        String lastAddress = lastAddresses.get(to);
+        String address = lastAddress != null ? lastAddress : record != null ? record.raftAddress() : null;
         if (address != null) {
             send(address, to, message);
         }
     }
 
     /** Whether senders are authenticated. */
-    boolean areVerified() {
-        return network.verifies();
+    boolean areAuthenticated() {
+        return network.authenticatesPeers();
     }
 
     int formatLevel(Member member) {
@@ -73,17 +73,17 @@ final class Peers {
 
     /** Why messages to it fail, or null if they do not. */
     @Nullable
-    String trouble(Member member) {
-        return network.trouble(address(member));
+    String connectionProblem(Member member) {
+        return network.connectionProblem(address(member));
     }
 
     @Nullable
-    String trouble(String raftAddress) {
-        return network.trouble(raftAddress);
+    String connectionProblem(String raftAddress) {
+        return network.connectionProblem(raftAddress);
     }
 
     private String address(Member member) {
-        String heard = heardAt.get(member.incarnation());
-        return heard != null ? heard : member.raftAddress();
+        String lastAddress = lastAddresses.get(member.incarnation());
+        return lastAddress != null ? lastAddress : member.raftAddress();
     }
 }

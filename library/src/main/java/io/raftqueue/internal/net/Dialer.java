@@ -27,10 +27,10 @@ final class Dialer {
     /** Shorter, because heartbeats wait for it. */
     private static final int BRIEF_HANDSHAKE_TIMEOUT_MS = 200;
 
-    private static final long TLS_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long TLS_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final HostPort address;
-    private final long start;
+    private final long processId;
     private final PeerLink.SocketFactory sockets;
     private final @Nullable NodeTls tls;
     private final boolean data;
@@ -40,9 +40,9 @@ final class Dialer {
 
     private long triedTlsAt;
 
-    Dialer(HostPort address, long start, PeerLink.SocketFactory sockets, @Nullable NodeTls tls, boolean data) {
+    Dialer(HostPort address, long processId, PeerLink.SocketFactory sockets, @Nullable NodeTls tls, boolean data) {
         this.address = address;
-        this.start = start;
+        this.processId = processId;
         this.sockets = sockets;
         this.tls = tls;
         this.data = data;
@@ -53,39 +53,39 @@ final class Dialer {
      *
      * @param onOpening receives each connection before anything is sent, so that another thread can close it
      */
-    Line dial(Consumer<Line> opening) throws IOException {
-        String refusal = null;
+    PeerChannel dial(Consumer<PeerChannel> onOpening) throws IOException {
+        String tlsFailure = null;
         if (tls != null) {
             try {
-                return secure(tls, opening, HANDSHAKE_TIMEOUT_MS);
+                return connectTls(tls, onOpening, HANDSHAKE_TIMEOUT_MS);
             } catch (IOException e) {
-                refusal = tls.reason(e);
-                if (!tls.prefers()) {
-                    throw new IOException("no TLS connection: " + refusal, e);
+                tlsFailure = tls.reason(e);
+                if (!tls.allowsPlaintext()) {
+                    throw new IOException("no TLS connection: " + tlsFailure, e);
                 }
             }
         }
-        Line open = new Line(connect(), null, 0);
-        if (refusal != null) {
-            downgrades.add("the connection to " + address + " is made without TLS: " + refusal, System.nanoTime());
+        PeerChannel open = new PeerChannel(connect(), null, 0);
+        if (tlsFailure != null) {
+            downgrades.add("the connection to " + address + " is made without TLS: " + tlsFailure, System.nanoTime());
         }
-        opening.accept(open);
-        open.write(ByteBuffer.wrap(Frames.greeting(start))); // all of it, as the channel still blocks
+        onOpening.accept(open);
+        open.write(ByteBuffer.wrap(Frames.greeting(processId))); // all of it, as the channel still blocks
         return open;
     }
 
     /**
      * Whether to retry TLS. A plaintext connection may date from when the member had no certificate, or was too busy.
      */
-    boolean mayBeSecured(Line open) {
-        return tls != null && open.tls() == null && System.nanoTime() - triedTlsAt >= TLS_AGAIN_NANOS;
+    boolean shouldRetryTls(PeerChannel open) {
+        return tls != null && open.tls() == null && System.nanoTime() - triedTlsAt >= TLS_RETRY_NANOS;
     }
 
     /** Returns a TLS connection to replace a plaintext one, or null if the handshake still fails. */
     @Nullable
-    Line secured() {
+    PeerChannel tryUpgrade() {
         try {
-            return tls == null ? null : secure(tls, opening -> {}, BRIEF_HANDSHAKE_TIMEOUT_MS);
+            return tls == null ? null : connectTls(tls, onOpening -> {}, BRIEF_HANDSHAKE_TIMEOUT_MS);
         } catch (IOException e) {
             LOG.debug("link to {}: still without TLS: {}", address, e.toString());
             return null;
@@ -95,19 +95,20 @@ final class Dialer {
     /**
      * Connects with TLS and waits for the first keepalive, which proves that the peer accepts this node's certificate.
      */
-    private Line secure(NodeTls certificates, Consumer<Line> opening, int millis) throws IOException {
+    private PeerChannel connectTls(NodeTls certificates, Consumer<PeerChannel> onOpening, int millis)
+            throws IOException {
         triedTlsAt = System.nanoTime();
         SocketChannel open = connect();
-        opening.accept(new Line(open, null, 0));
+        onOpening.accept(new PeerChannel(open, null, 0));
         try {
             TlsConnection secure = certificates.connect(open.socket(), data, millis);
-            secure.write(ByteBuffer.wrap(Frames.greeting(start)));
+            secure.write(ByteBuffer.wrap(Frames.greeting(processId)));
             open.socket().setSoTimeout(millis);
-            int pulse = secure.input().read();
-            if (pulse < 0) {
+            int keepAlive = secure.input().read();
+            if (keepAlive < 0) {
                 throw new EOFException("it closed the connection after the handshake: see its log");
             }
-            return new Line(open, secure, KeepAlive.level((byte) pulse));
+            return new PeerChannel(open, secure, KeepAlive.level((byte) keepAlive));
         } catch (IOException | RuntimeException e) {
             open.close();
             throw e;
@@ -116,16 +117,16 @@ final class Dialer {
 
     /** Tries each of the host's addresses, because some may be unreachable. */
     private SocketChannel connect() throws IOException {
-        List<InetSocketAddress> all;
+        List<InetSocketAddress> addresses;
         try {
-            all = address.resolveAll(attempt++);
+            addresses = address.resolveAll(attempt++);
         } catch (UnknownHostException e) {
             throw new IOException("host " + address.host() + " is not known", e);
         }
         IOException last = null;
-        for (InetSocketAddress one : all) {
+        for (InetSocketAddress candidate : addresses) {
             try {
-                SocketChannel open = sockets.connect(one, CONNECT_TIMEOUT_MS);
+                SocketChannel open = sockets.connect(candidate, CONNECT_TIMEOUT_MS);
                 attempt = 0;
                 return open;
             } catch (IOException e) {

@@ -13,24 +13,24 @@ import java.util.function.Predicate;
  * out. A random process id distinguishes the two. Thread-safe.
  */
 public final class DuplicateProcesses {
-    private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final int REMEMBERED = 256;
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final int MAX_TRACKED = 256;
 
     /** What to do with a message: handle it, drop it, or reject the sender. */
     public enum Verdict {
-        HEAR,
+        ACCEPT,
         /** The sender may have replaced the first process, or may run beside it: not known yet. */
         IGNORE,
         /** The first process has sent again since this one appeared, so both are running. */
-        REFUSE
+        REJECT
     }
 
     /** @param otherAt when another process first sent a message; 0 when none did */
-    private record Live(long start, long heardAt, long otherAt) {}
+    private record ActiveProcess(long processId, long lastMessageAt, long otherAt) {}
 
     /** Ordered by their last message. */
     @GuardedBy("this")
-    private final Map<UUID, Live> live = new LinkedHashMap<>(64, 0.75f, true);
+    private final Map<UUID, ActiveProcess> active = new LinkedHashMap<>(64, 0.75f, true);
 
     private final Predicate<UUID> members;
 
@@ -41,42 +41,42 @@ public final class DuplicateProcesses {
         this.members = members;
     }
 
-    public synchronized Verdict spoke(UUID incarnation, long start, long now) {
-        Live known = live.get(incarnation);
+    public synchronized Verdict onMessage(UUID incarnation, long processId, long now) {
+        ActiveProcess known = active.get(incarnation);
         if (known == null) {
-            forgetStranger();
+            evictNonMember();
         }
-        if (known == null || (known.start() != start && now - known.heardAt() >= SILENT_NANOS)) {
-            live.put(incarnation, new Live(start, now, 0));
-            return Verdict.HEAR;
+        if (known == null || (known.processId() != processId && now - known.lastMessageAt() >= TIMEOUT_NANOS)) {
+            active.put(incarnation, new ActiveProcess(processId, now, 0));
+            return Verdict.ACCEPT;
         }
-        if (known.start() == start) {
-            live.put(incarnation, new Live(start, now, known.otherAt()));
-            return Verdict.HEAR;
+        if (known.processId() == processId) {
+            active.put(incarnation, new ActiveProcess(processId, now, known.otherAt()));
+            return Verdict.ACCEPT;
         }
         if (known.otherAt() == 0) {
-            live.put(incarnation, new Live(known.start(), known.heardAt(), now));
+            active.put(incarnation, new ActiveProcess(known.processId(), known.lastMessageAt(), now));
             return Verdict.IGNORE;
         }
-        return known.heardAt() - known.otherAt() > 0 ? Verdict.REFUSE : Verdict.IGNORE;
+        return known.lastMessageAt() - known.otherAt() > 0 ? Verdict.REJECT : Verdict.IGNORE;
     }
 
     /** Evicts a non-member if the map is full. Members stay, or another process could impersonate them. */
     @GuardedBy("this")
-    private void forgetStranger() {
-        if (live.size() >= REMEMBERED) {
-            for (UUID known : live.keySet()) {
+    private void evictNonMember() {
+        if (active.size() >= MAX_TRACKED) {
+            for (UUID known : active.keySet()) {
                 if (!members.test(known)) {
-                    live.remove(known);
+                    active.remove(known);
                     return;
                 }
             }
         }
     }
 
-    public synchronized boolean isOfMember(long start) {
-        for (Map.Entry<UUID, Live> e : live.entrySet()) {
-            if (e.getValue().start() == start && members.test(e.getKey())) {
+    public synchronized boolean isMemberProcess(long processId) {
+        for (Map.Entry<UUID, ActiveProcess> e : active.entrySet()) {
+            if (e.getValue().processId() == processId && members.test(e.getKey())) {
                 return true;
             }
         }
@@ -88,12 +88,12 @@ public final class DuplicateProcesses {
      *
      * @return whether its messages were being accepted
      */
-    public synchronized boolean ended(UUID incarnation, long start) {
-        Live known = live.get(incarnation);
-        boolean heard = known != null && known.start() == start;
-        if (heard) {
-            live.remove(incarnation);
+    public synchronized boolean onDisconnected(UUID incarnation, long processId) {
+        ActiveProcess known = active.get(incarnation);
+        boolean accepted = known != null && known.processId() == processId;
+        if (accepted) {
+            active.remove(incarnation);
         }
-        return heard;
+        return accepted;
     }
 }

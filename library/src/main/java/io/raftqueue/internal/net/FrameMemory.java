@@ -10,12 +10,12 @@ import java.util.concurrent.Semaphore;
  */
 public final class FrameMemory {
     /** Frames up to this size are not counted, because each connection has a buffer of about this size anyway. */
-    static final int FREE = 64 << 10;
+    static final int MAX_UNCOUNTED_BYTES = 64 << 10;
     /** The maximum frame size for a sender that is not known to be a member. */
-    public static final int MAX_OF_STRANGER = 1 << 20;
+    public static final int MAX_NON_MEMBER_FRAME_BYTES = 1 << 20;
 
-    private final Semaphore ofMembers;
-    private final Semaphore ofStrangers;
+    private final Semaphore memberBudget;
+    private final Semaphore nonMemberBudget;
 
     /**
      * Larger frames are read one at a time, outside the budget: a member that stalls in one must not block all others.
@@ -24,10 +24,10 @@ public final class FrameMemory {
 
     private final Semaphore oversized = new Semaphore(1, true);
 
-    FrameMemory(int bytesOfMembers, int bytesOfStrangers) {
-        maxSharedFrame = bytesOfMembers / 2;
-        ofMembers = new Semaphore(bytesOfMembers, true);
-        ofStrangers = new Semaphore(bytesOfStrangers);
+    FrameMemory(int memberBytes, int nonMemberBytes) {
+        maxSharedFrame = memberBytes / 2;
+        memberBudget = new Semaphore(memberBytes, true);
+        nonMemberBudget = new Semaphore(nonMemberBytes);
     }
 
     static FrameMemory ofThisProcess() {
@@ -37,21 +37,21 @@ public final class FrameMemory {
     }
 
     /** Reserves this many bytes. Blocks for a member, and fails for a non-member, if they are not available. */
-    void take(int length, boolean member) throws IOException, InterruptedException {
+    void acquire(int length, boolean member) throws IOException, InterruptedException {
         if (member && length > maxSharedFrame) {
             oversized.acquire();
         } else if (member) {
-            ofMembers.acquire(length);
-        } else if (!ofStrangers.tryAcquire(length)) {
+            memberBudget.acquire(length);
+        } else if (!nonMemberBudget.tryAcquire(length)) {
             throw new IOException("too many senders that are not members send large frames");
         }
     }
 
-    void giveBack(int length, boolean member) {
+    void release(int length, boolean member) {
         if (member && length > maxSharedFrame) {
             oversized.release();
         } else {
-            (member ? ofMembers : ofStrangers).release(length);
+            (member ? memberBudget : nonMemberBudget).release(length);
         }
     }
 }

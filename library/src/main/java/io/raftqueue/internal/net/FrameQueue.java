@@ -17,7 +17,7 @@ final class FrameQueue {
     @SuppressWarnings("ArrayRecordComponent")
     record Frame(byte[] payload, @Nullable String to) {}
 
-    private final long mostBytes;
+    private final long maxBytes;
 
     @GuardedBy("this")
     private final ArrayDeque<Frame> frames = new ArrayDeque<>();
@@ -36,18 +36,18 @@ final class FrameQueue {
     /**
      * @param maxBytes the limit for all frames together; an empty queue accepts one larger frame
      */
-    FrameQueue(long mostBytes) {
-        this.mostBytes = mostBytes;
+    FrameQueue(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
     /** Adds the frame. Returns false if it does not fit, or the queue is closed. */
     synchronized boolean add(Frame frame) {
-        int more = frame.payload().length;
-        if (closed || (bytes > 0 && bytes + more > mostBytes)) {
+        int delta = frame.payload().length;
+        if (closed || (bytes > 0 && bytes + delta > maxBytes)) {
             return false;
         }
         frames.add(frame);
-        count(more);
+        count(delta);
         addedAt = System.nanoTime();
         notifyAll();
         return true;
@@ -62,9 +62,9 @@ final class FrameQueue {
     }
 
     @GuardedBy("this")
-    private void count(long more) {
-        bytes += more;
-        heap.add(more);
+    private void count(long delta) {
+        bytes += delta;
+        heap.add(delta);
     }
 
     synchronized long bytes() {

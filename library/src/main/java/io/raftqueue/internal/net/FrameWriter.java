@@ -6,21 +6,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes the frames of a queue to one connection, many per system call, without blocking. Not thread-safe. */
 final class FrameWriter {
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
-    private final Line line;
+    private final PeerChannel channel;
     private final FrameQueue queue;
 
     /** The bytes not written yet. {@code overflow} is the part of the last payload that did not fit. */
     private final ByteBuffer buffer;
 
-    private ByteBuffer rest = NOTHING;
+    private ByteBuffer overflow = EMPTY;
     private boolean blocked;
     private boolean finishing;
-    private @Nullable String misled;
+    private @Nullable String dropReason;
 
-    FrameWriter(Line line, FrameQueue queue, ByteBuffer buffer) {
-        this.line = line;
+    FrameWriter(PeerChannel channel, FrameQueue queue, ByteBuffer buffer) {
+        this.channel = channel;
         this.queue = queue;
         this.buffer = buffer.limit(0);
     }
@@ -30,31 +30,31 @@ final class FrameWriter {
         if (!blocked) {
             fill();
         }
-        blocked = !line.write(buffer);
+        blocked = !channel.write(buffer);
     }
 
     private void fill() {
         buffer.clear();
-        copyRest();
+        copyOverflow();
         while (!finishing && buffer.remaining() >= Frames.HEADER) {
             FrameQueue.Frame frame = queue.poll();
             if (frame == null) {
                 break;
             }
-            misled = line.whyNotTo(frame.to());
-            if (misled == null) {
+            dropReason = channel.identityMismatch(frame.to());
+            if (dropReason == null) {
                 Frames.writeHeader(buffer, frame.payload());
-                rest = ByteBuffer.wrap(frame.payload());
-                copyRest();
+                overflow = ByteBuffer.wrap(frame.payload());
+                copyOverflow();
             }
         }
         buffer.flip();
     }
 
-    private void copyRest() {
-        int fitting = Math.min(rest.remaining(), buffer.remaining());
-        buffer.put(rest.array(), rest.position(), fitting);
-        rest = fitting == rest.remaining() ? NOTHING : rest.position(rest.position() + fitting);
+    private void copyOverflow() {
+        int fitting = Math.min(overflow.remaining(), buffer.remaining());
+        buffer.put(overflow.array(), overflow.position(), fitting);
+        overflow = fitting == overflow.remaining() ? EMPTY : overflow.position(overflow.position() + fitting);
     }
 
     /** Stops taking frames from the queue. Frames already started are still written. */
@@ -68,12 +68,12 @@ final class FrameWriter {
     }
 
     boolean hasMore() {
-        return blocked || rest.hasRemaining() || (!finishing && !queue.isEmpty());
+        return blocked || overflow.hasRemaining() || (!finishing && !queue.isEmpty());
     }
 
     /** Returns why the last frame was dropped, or null if it was not. */
     @Nullable
-    String misled() {
-        return misled;
+    String dropReason() {
+        return dropReason;
     }
 }

@@ -31,21 +31,21 @@ public final class Frames {
 
     private Frames() {}
 
-    public static byte[] greeting(long start) {
+    public static byte[] greeting(long processId) {
         return ByteBuffer.allocate(GREETING.length + Long.BYTES)
                 .put(GREETING)
-                .putLong(start)
+                .putLong(processId)
                 .array();
     }
 
     public static long readGreeting(DataInputStream in) throws IOException {
-        byte[] got = new byte[GREETING.length];
-        in.readFully(got);
-        if (!Arrays.equals(got, 0, 3, GREETING, 0, 3)) {
+        byte[] actual = new byte[GREETING.length];
+        in.readFully(actual);
+        if (!Arrays.equals(actual, 0, 3, GREETING, 0, 3)) {
             throw new IOException("not a RaftQueue peer");
         }
-        if (got[3] != VERSION) {
-            throw new IOException("peer protocol version " + got[3] + ", this node speaks " + VERSION);
+        if (actual[3] != VERSION) {
+            throw new IOException("peer protocol version " + actual[3] + ", this node speaks " + VERSION);
         }
         return in.readLong();
     }

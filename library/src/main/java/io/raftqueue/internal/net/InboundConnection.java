@@ -22,21 +22,21 @@ final class InboundConnection {
 
     final Socket socket;
     volatile boolean greeted;
-    volatile boolean spoke;
+    volatile boolean receivedFrame;
     /** Whether the remote process is a member. */
     volatile boolean member;
 
     /** Whether its thread may be blocked on something other than the socket: memory, the Raft thread or the disk. */
     volatile boolean busy;
 
-    volatile long heardAt = System.nanoTime();
+    volatile long lastFrameAt = System.nanoTime();
     /** Null while it is not known, and for a connection without TLS. */
     volatile @Nullable TlsConnection tls;
 
     /** Null until it is open. */
-    volatile @Nullable KeepAlive pulses;
+    volatile @Nullable KeepAlive keepAlive;
 
-    private volatile long start;
+    private volatile long processId;
 
     InboundConnection(Socket socket) {
         this.socket = socket;
@@ -61,7 +61,7 @@ final class InboundConnection {
             tls = secure;
             return new KeepAlive(secure.input(), secure.output());
         }
-        if (!certificates.prefers()) {
+        if (!certificates.allowsPlaintext()) {
             throw new SSLHandshakeException(
                     "it connected without TLS: start that node with a certificate; while a cluster migrates to "
                             + "TLS, its nodes may accept both (prefer)");
@@ -70,25 +70,25 @@ final class InboundConnection {
     }
 
     /** Sends a keepalive on behalf of the reader thread, which sends none while it is busy. */
-    void pulseIfBusy() {
-        KeepAlive reading = pulses;
+    void sendKeepAliveIfBusy() {
+        KeepAlive reading = keepAlive;
         try {
             if (busy && reading != null) {
-                reading.pulseIfDue();
+                reading.sendIfDue();
             }
-        } catch (IOException ended) {
+        } catch (IOException closed) {
             // the reader thread will notice it too
         }
     }
 
     /** Returns the time since the last byte was received, including bytes of an incomplete frame. */
-    long silentNanos(long now) {
-        KeepAlive reading = pulses;
-        return now - (reading == null ? heardAt : reading.pulsedAt());
+    long idleNanos(long now) {
+        KeepAlive reading = keepAlive;
+        return now - (reading == null ? lastFrameAt : reading.lastSentAt());
     }
 
-    void greeted(long process) {
-        start = process;
+    void onGreeting(long process) {
+        processId = process;
         greeted = true;
     }
 
@@ -97,33 +97,33 @@ final class InboundConnection {
      * other.
      */
     boolean replaces(InboundConnection other) {
-        TlsConnection own = tls;
-        TlsConnection its = other.tls;
+        TlsConnection thisTls = tls;
+        TlsConnection otherTls = other.tls;
         return other != this
-                && own != null
-                && its != null
+                && thisTls != null
+                && otherTls != null
                 && other.greeted
-                && other.start == start
-                && its.owner().equals(own.owner())
-                && its.protocol().equals(own.protocol());
+                && other.processId == processId
+                && otherTls.peerNames().equals(thisTls.peerNames())
+                && otherTls.protocol().equals(thisTls.protocol());
     }
 
     /** A snapshot of a connection's state, which may change while connections are sorted. */
-    private record Standing(InboundConnection connection, int rank, long silent) {
-        static final Comparator<Standing> WORST_FIRST = Comparator.comparingInt(Standing::rank)
-                .thenComparing(Comparator.comparingLong(Standing::silent).reversed());
+    private record EvictionRank(InboundConnection connection, int rank, long idleNanos) {
+        static final Comparator<EvictionRank> WORST_FIRST = Comparator.comparingInt(EvictionRank::rank)
+                .thenComparing(Comparator.comparingLong(EvictionRank::idleNanos).reversed());
 
-        static Standing of(InboundConnection c, long now) {
-            long silent = now - c.heardAt;
-            return new Standing(c, rankOf(c, silent), silent);
+        static EvictionRank of(InboundConnection c, long now) {
+            long idleNanos = now - c.lastFrameAt;
+            return new EvictionRank(c, rankOf(c, idleNanos), idleNanos);
         }
 
-        private static int rankOf(InboundConnection c, long silent) {
+        private static int rankOf(InboundConnection c, long idleNanos) {
             if (c.member) {
                 return 4;
-            } else if (!c.spoke && silent < NEW_NANOS) {
+            } else if (!c.receivedFrame && idleNanos < NEW_NANOS) {
                 return 3;
-            } else if (c.spoke) {
+            } else if (c.receivedFrame) {
                 return 2;
             }
             return c.greeted ? 1 : 0;
@@ -134,13 +134,13 @@ final class InboundConnection {
      * Selects the connections to close so that at most {@code limit} remain. The eviction order is: no greeting, only a
      * greeting, non-members, new connections, members; within each group, the longest idle first.
      */
-    static List<InboundConnection> beyond(int most, Collection<InboundConnection> open) {
+    static List<InboundConnection> selectForEviction(int limit, Collection<InboundConnection> open) {
         long now = System.nanoTime();
         return open.stream()
-                .map(c -> Standing.of(c, now))
-                .sorted(Standing.WORST_FIRST)
-                .limit(Math.max(0, open.size() - most))
-                .map(Standing::connection)
+                .map(c -> EvictionRank.of(c, now))
+                .sorted(EvictionRank.WORST_FIRST)
+                .limit(Math.max(0, open.size() - limit))
+                .map(EvictionRank::connection)
                 .toList();
     }
 }

@@ -13,54 +13,54 @@ import java.util.concurrent.atomic.AtomicLong;
  * this node can read (see {@link CommandCodec#LEVEL}). The first release sent 0, and ignored the byte.
  */
 final class KeepAlive extends FilterInputStream {
-    static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The JDK keeps a direct buffer of this size for each thread that has read a channel. */
-    static final int MOST_AT_ONCE = 128 << 10;
+    static final int MAX_READ_BYTES = 128 << 10;
 
-    private final OutputStream back;
+    private final OutputStream out;
     /** The first keepalive is due immediately. */
-    private final AtomicLong pulsedAt = new AtomicLong(System.nanoTime() - PAUSE_NANOS);
+    private final AtomicLong lastSentAt = new AtomicLong(System.nanoTime() - INTERVAL_NANOS);
 
-    KeepAlive(InputStream in, OutputStream back) {
+    KeepAlive(InputStream in, OutputStream out) {
         super(in);
-        this.back = back;
+        this.out = out;
     }
 
     @Override
     public int read() throws IOException {
-        int one = in.read();
-        if (one >= 0) {
-            pulseIfDue();
+        int value = in.read();
+        if (value >= 0) {
+            sendIfDue();
         }
-        return one;
+        return value;
     }
 
     @Override
     public int read(byte[] bytes, int from, int length) throws IOException {
-        int got = in.read(bytes, from, Math.min(length, MOST_AT_ONCE));
-        if (got > 0) {
-            pulseIfDue();
+        int count = in.read(bytes, from, Math.min(length, MAX_READ_BYTES));
+        if (count > 0) {
+            sendIfDue();
         }
-        return got;
+        return count;
     }
 
     /** Returns the format level that the sender of this keepalive can read. */
-    static int level(byte pulse) {
-        return Math.max(CommandCodec.FIRST_LEVEL, pulse);
+    static int level(byte keepAlive) {
+        return Math.max(CommandCodec.LEVEL_1, keepAlive);
     }
 
     /** Returns when bytes were last received, to within {@link #INTERVAL_NANOS}. */
-    long pulsedAt() {
-        return pulsedAt.get();
+    long lastSentAt() {
+        return lastSentAt.get();
     }
 
     /** Sends a keepalive if one is due. Thread-safe. Call it directly while this side is alive but not reading. */
-    void pulseIfDue() throws IOException {
+    void sendIfDue() throws IOException {
         long now = System.nanoTime();
-        long last = pulsedAt.get();
-        if (now - last >= PAUSE_NANOS && pulsedAt.compareAndSet(last, now)) {
-            back.write(CommandCodec.LEVEL);
+        long last = lastSentAt.get();
+        if (now - last >= INTERVAL_NANOS && lastSentAt.compareAndSet(last, now)) {
+            out.write(CommandCodec.LEVEL);
         }
     }
 }

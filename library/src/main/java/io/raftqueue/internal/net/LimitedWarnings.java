@@ -18,7 +18,7 @@ public final class LimitedWarnings {
     private long since;
 
     @GuardedBy("this")
-    private long leftOut;
+    private long suppressed;
 
     public LimitedWarnings(int perMinute, Consumer<String> log) {
         this.perMinute = perMinute;
@@ -31,11 +31,12 @@ public final class LimitedWarnings {
             logged = 0;
         }
         if (logged == perMinute) {
-            leftOut++;
+            suppressed++;
             return;
         }
         logged++;
-        log.accept(leftOut == 0 ? text : text + " (" + leftOut + " such warnings were suppressed before this one)");
-        leftOut = 0;
+        log.accept(
+                suppressed == 0 ? text : text + " (" + suppressed + " such warnings were suppressed before this one)");
+        suppressed = 0;
     }
 }

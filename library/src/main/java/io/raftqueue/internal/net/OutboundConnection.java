@@ -19,17 +19,17 @@ final class OutboundConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundConnection.class);
 
     /** Copying and encrypting more than this takes a sender longer than waking the link's thread. */
-    private static final int BY_SENDER_BYTES = 32 << 10;
+    private static final int MAX_INLINE_WRITE_BYTES = 32 << 10;
 
     private static final int CHECK_MILLIS = 250;
 
-    private final Line line;
+    private final PeerChannel peer;
     private final FrameQueue queue;
     private final Selector selector;
     private final SelectionKey key;
-    private final byte[] came = new byte[64];
+    private final byte[] readBuffer = new byte[64];
     private int formatLevel;
-    private boolean silent;
+    private boolean timedOut;
 
     /** Never held while waiting for the network. */
     private final ReentrantLock lock = new ReentrantLock();
@@ -38,20 +38,20 @@ final class OutboundConnection implements AutoCloseable {
     private final FrameWriter writer;
 
     @GuardedBy("lock")
-    private final Pulses pulses = new Pulses(System.nanoTime());
+    private final KeepAliveMonitor keepAlives = new KeepAliveMonitor(System.nanoTime());
 
     @GuardedBy("lock")
     private @Nullable IOException failure;
 
     /** @param buffer belongs to this connection until it is closed */
-    OutboundConnection(Line line, FrameQueue queue, ByteBuffer buffer) throws IOException {
-        this.line = line;
+    OutboundConnection(PeerChannel peer, FrameQueue queue, ByteBuffer buffer) throws IOException {
+        this.peer = peer;
         this.queue = queue;
-        this.formatLevel = line.formatLevel();
-        this.writer = new FrameWriter(line, queue, buffer);
+        this.formatLevel = peer.formatLevel();
+        this.writer = new FrameWriter(peer, queue, buffer);
         this.selector = Selector.open();
         try {
-            this.key = line.channel().configureBlocking(false).register(selector, SelectionKey.OP_READ);
+            this.key = peer.channel().configureBlocking(false).register(selector, SelectionKey.OP_READ);
         } catch (IOException | RuntimeException e) {
             selector.close();
             throw e;
@@ -61,7 +61,7 @@ final class OutboundConnection implements AutoCloseable {
     /** Called after a frame was added to the queue. Thread-safe and non-blocking. */
     void frameAdded() {
         boolean written = false;
-        if (queue.bytes() <= BY_SENDER_BYTES && lock.tryLock()) {
+        if (queue.bytes() <= MAX_INLINE_WRITE_BYTES && lock.tryLock()) {
             try {
                 written = !writer.isBlocked() && write() && !writer.hasMore();
             } finally {
@@ -78,7 +78,7 @@ final class OutboundConnection implements AutoCloseable {
     private boolean write() {
         if (failure == null) {
             try {
-                pulses.expect(System.nanoTime());
+                keepAlives.expect(System.nanoTime());
                 writer.write();
             } catch (IOException e) {
                 failure = e;
@@ -110,13 +110,13 @@ final class OutboundConnection implements AutoCloseable {
         }
         key.interestOps(more ? SelectionKey.OP_READ | SelectionKey.OP_WRITE : SelectionKey.OP_READ);
         selector.select(ready -> {}, CHECK_MILLIS);
-        String end = readPulses();
-        if (end != null && blocked) {
-            throw new IOException(end);
-        } else if (end != null) {
-            LOG.debug("{}: {}", line.channel(), end);
+        String closeReason = readKeepAlives();
+        if (closeReason != null && blocked) {
+            throw new IOException(closeReason);
+        } else if (closeReason != null) {
+            LOG.debug("{}: {}", peer.channel(), closeReason);
         }
-        return end == null;
+        return closeReason == null;
     }
 
     /**
@@ -129,48 +129,48 @@ final class OutboundConnection implements AutoCloseable {
                 lock.lock();
                 try {
                     writer.finish();
-                    pulses.expect(System.nanoTime());
+                    keepAlives.expect(System.nanoTime());
                     if (!writer.hasMore()) {
-                        line.channel().shutdownOutput();
+                        peer.channel().shutdownOutput();
                     }
                 } finally {
                     lock.unlock();
                 }
             } while (queue.isOpen() && serve());
         } catch (IOException e) {
-            LOG.debug("{}: {}", line.channel(), e.toString());
+            LOG.debug("{}: {}", peer.channel(), e.toString());
         }
     }
 
     /** Reads the keepalives. Returns why the connection has ended, or null if it has not. */
-    private @Nullable String readPulses() {
-        boolean heard = false;
+    private @Nullable String readKeepAlives() {
+        boolean received = false;
         try {
-            for (int count = line.read(came); count != 0; count = line.read(came)) {
+            for (int count = peer.read(readBuffer); count != 0; count = peer.read(readBuffer)) {
                 if (count < 0) {
                     return "the peer closed the connection";
                 }
-                formatLevel = KeepAlive.level(came[count - 1]);
-                heard = true;
+                formatLevel = KeepAlive.level(readBuffer[count - 1]);
+                received = true;
             }
         } catch (IOException e) {
             return e.toString();
         }
         lock.lock();
         try {
-            if (heard) {
-                pulses.came(System.nanoTime());
+            if (received) {
+                keepAlives.onReceived(System.nanoTime());
             }
-            silent = pulses.areOverdue(System.nanoTime());
-            return silent ? "the peer has stopped reading" : null;
+            timedOut = keepAlives.isOverdue(System.nanoTime());
+            return timedOut ? "the peer has stopped reading" : null;
         } finally {
             lock.unlock();
         }
     }
 
     /** Whether the connection was abandoned after a keepalive timeout. Called on the link's thread. */
-    boolean isSilent() {
-        return silent;
+    boolean hasTimedOut() {
+        return timedOut;
     }
 
     /** Returns the level in the last keepalive, or 0 before the first. Called on the link's thread. */
@@ -180,10 +180,10 @@ final class OutboundConnection implements AutoCloseable {
 
     /** Returns why the last frame was dropped, or null if it was not. */
     @Nullable
-    String misled() {
+    String dropReason() {
         lock.lock();
         try {
-            return writer.misled();
+            return writer.dropReason();
         } finally {
             lock.unlock();
         }
@@ -195,7 +195,7 @@ final class OutboundConnection implements AutoCloseable {
         lock.lock();
         try (selector) {
             failure = new IOException("the connection is closed");
-            line.channel().close();
+            peer.channel().close();
         } finally {
             lock.unlock();
         }

@@ -6,13 +6,13 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Consensus;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
@@ -35,23 +35,23 @@ public final class PeerCodec {
     public static final byte VERSION = 1;
 
     /** Limited, because responses and log lines quote names and addresses. */
-    private static final int LONGEST_NAME = 1_024;
+    private static final int MAX_NAME_LENGTH = 1_024;
     /** The maximum length of a human-readable text, in characters. Longer texts are truncated. */
-    private static final int LONGEST_TEXT = 8_192;
+    private static final int MAX_TEXT_LENGTH = 8_192;
 
     private static final RecordTable<PeerMessage> MESSAGES = new RecordTable<PeerMessage>()
             .add(Consensus.class, PeerMessage::write, Consensus::read)
             .add(Forward.class, PeerMessage::write, Forward::read)
-            .add(ForwardRefused.class, PeerMessage::write, ForwardRefused::read)
+            .add(ForwardRejected.class, PeerMessage::write, ForwardRejected::read)
             .add(Hello.class, PeerMessage::write, Hello::read)
-            .add(HelloAnswer.class, PeerMessage::write, HelloAnswer::read)
+            .add(HelloResponse.class, PeerMessage::write, HelloResponse::read)
             .add(InitialConfiguration.class, PeerMessage::write, InitialConfiguration::read)
             .add(Admin.class, PeerMessage::write, Admin::read)
-            .add(AdminAnswer.class, PeerMessage::write, AdminAnswer::read)
+            .add(AdminResponse.class, PeerMessage::write, AdminResponse::read)
             .add(SnapshotChunk.class, PeerMessage::write, SnapshotChunk::read)
             .add(SnapshotProgress.class, PeerMessage::write, SnapshotProgress::read)
             .add(Presence.class, PeerMessage::write, Presence::read)
-            .add(PeerMessage.Calendar.class, PeerMessage::write, PeerMessage.Calendar::read)
+            .add(PeerMessage.WallClockTime.class, PeerMessage::write, PeerMessage.WallClockTime::read)
             .add(PeerMessage.Restored.class, PeerMessage::write, PeerMessage.Restored::read);
 
     private PeerCodec() {}
@@ -126,7 +126,7 @@ public final class PeerCodec {
             for (Member m : configuration.members()) {
                 checkName(m.id());
                 checkName(m.httpAddress());
-                HostPort.parse("raft address", checkName(m.raftAddress()), HostPort.Use.TO_REACH);
+                HostPort.parse("raft address", checkName(m.raftAddress()), HostPort.Use.CONNECT);
             }
         }
     }
@@ -161,13 +161,13 @@ public final class PeerCodec {
     /** Reads an address to which a response can be sent. */
     static String address(WireReader in) {
         String address = name(in);
-        HostPort.parse("address", address, HostPort.Use.TO_REACH);
+        HostPort.parse("address", address, HostPort.Use.CONNECT);
         return address;
     }
 
     /** Validates a name or address, because log lines and responses quote it. */
     private static String checkName(String name) {
-        if (name.length() > LONGEST_NAME) {
+        if (name.length() > MAX_NAME_LENGTH) {
             throw new IllegalArgumentException("a name or address of " + name.length() + " characters");
         }
         for (int i = 0; i < name.length(); i++) {
@@ -179,8 +179,8 @@ public final class PeerCodec {
     }
 
     /** Truncates a human-readable text to the maximum length. */
-    static String shortened(String text) {
-        return text.substring(0, Math.min(LONGEST_TEXT, text.length()));
+    static String truncate(String text) {
+        return text.substring(0, Math.min(MAX_TEXT_LENGTH, text.length()));
     }
 
     static String onOneLine(String text) {

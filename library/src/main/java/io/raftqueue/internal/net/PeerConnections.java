@@ -30,7 +30,7 @@ public final class PeerConnections implements AutoCloseable {
 
     private final HostPort bind;
     private final boolean anyInterface;
-    private final long start;
+    private final long processId;
     private final @Nullable NodeTls tls;
     private final PeerPort.Listener listener;
     private final Consumer<Thread> starter;
@@ -38,7 +38,7 @@ public final class PeerConnections implements AutoCloseable {
     private final ConcurrentMap<String, PeerLink> links = new ConcurrentHashMap<>();
 
     private final ConcurrentMap<String, PeerLink> bulkLinks = new ConcurrentHashMap<>();
-    private final LimitedWarnings lost = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings dropWarnings = new LimitedWarnings(1, LOG::warn);
     private volatile boolean closed;
     private @Nullable PeerPort port;
 
@@ -47,22 +47,22 @@ public final class PeerConnections implements AutoCloseable {
      * @param tls this node's certificates; null for unauthenticated connections
      */
     public PeerConnections(
-            HostPort bind, boolean anyInterface, long start, @Nullable NodeTls tls, PeerPort.Listener listener) {
-        this(bind, anyInterface, start, tls, listener, Thread::start);
+            HostPort bind, boolean anyInterface, long processId, @Nullable NodeTls tls, PeerPort.Listener listener) {
+        this(bind, anyInterface, processId, tls, listener, Thread::start);
     }
 
     /** For tests: {@code starter} starts the threads, and may fail. */
     public PeerConnections(
             HostPort bind,
             boolean anyInterface,
-            long start,
+            long processId,
             @Nullable NodeTls tls,
             PeerPort.Listener listener,
             Consumer<Thread> starter) {
         this.tls = tls;
         this.bind = bind;
         this.anyInterface = anyInterface;
-        this.start = start;
+        this.processId = processId;
         this.listener = listener;
         this.starter = starter;
     }
@@ -95,7 +95,7 @@ public final class PeerConnections implements AutoCloseable {
      * Sends a presence frame on both connections, so that neither is closed as idle and the next data need not wait for
      * a reconnect.
      */
-    public void sendSignOfLife(String address, @Nullable String to, byte[] frame) {
+    public void sendPresence(String address, @Nullable String to, byte[] frame) {
         send(address, to, frame, false);
         PeerLink bulk = bulkLinks.get(address);
         if (bulk != null) {
@@ -104,13 +104,13 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /** Like {@link #send}, for non-members. They may use only half of the links, so members always get through. */
-    public void answerStranger(String address, byte[] frame) {
+    public void sendToNonMember(String address, byte[] frame) {
         send(links, address, null, frame, MAX_LINKS / 2);
     }
 
     private void send(
-            ConcurrentMap<String, PeerLink> among, String address, @Nullable String to, byte[] frame, int most) {
-        PeerLink link = link(among, address, most);
+            ConcurrentMap<String, PeerLink> linkMap, String address, @Nullable String to, byte[] frame, int limit) {
+        PeerLink link = link(linkMap, address, limit);
         if (link != null) {
             link.send(frame, to);
         }
@@ -120,47 +120,52 @@ public final class PeerConnections implements AutoCloseable {
      * Returns the link to an address, or null if there are too many or no thread can be started. Any peer can request
      * responses to any number of addresses, so the links are limited.
      */
-    private @Nullable PeerLink link(ConcurrentMap<String, PeerLink> among, String address, int most) {
-        PeerLink known = among.get(address);
-        if (known != null || closed || !hasRoom(among, most)) {
+    private @Nullable PeerLink link(ConcurrentMap<String, PeerLink> linkMap, String address, int limit) {
+        PeerLink known = linkMap.get(address);
+        if (known != null || closed || !hasCapacity(linkMap, limit)) {
             return known;
         }
-        HostPort to = HostPort.parse("address", address, HostPort.Use.TO_REACH);
+        HostPort to = HostPort.parse("address", address, HostPort.Use.CONNECT);
         try {
-            return among.computeIfAbsent(address, a -> {
+            return linkMap.computeIfAbsent(address, a -> {
                 PeerLink link = new PeerLink(
-                        to, start, PeerConnections::connect, tls, among == bulkLinks, idle -> among.remove(a, idle));
+                        to,
+                        processId,
+                        PeerConnections::connect,
+                        tls,
+                        linkMap == bulkLinks,
+                        idle -> linkMap.remove(a, idle));
                 link.start(starter);
                 return link;
             });
         } catch (OutOfMemoryError e) {
-            lost.add("nothing can be sent to " + to + " at the moment: " + e, System.nanoTime());
+            dropWarnings.add("nothing can be sent to " + to + " at the moment: " + e, System.nanoTime());
             return null;
         }
     }
 
     /** Whether another link fits, after evicting links to unreachable addresses, which any peer can make up. */
-    private static boolean hasRoom(ConcurrentMap<String, PeerLink> among, int most) {
-        if (among.size() >= most) {
-            among.forEach((address, link) -> {
-                if (link.isUnreachable() && among.remove(address, link)) {
+    private static boolean hasCapacity(ConcurrentMap<String, PeerLink> linkMap, int limit) {
+        if (linkMap.size() >= limit) {
+            linkMap.forEach((address, link) -> {
+                if (link.isUnreachable() && linkMap.remove(address, link)) {
                     link.close();
                 }
             });
         }
-        return among.size() < most;
+        return linkMap.size() < limit;
     }
 
     /** Why messages to this address fail, or null if they do not. */
-    public @Nullable String trouble(String address) {
+    public @Nullable String connectionProblem(String address) {
         PeerLink link = links.get(address);
-        return link == null ? null : link.trouble();
+        return link == null ? null : link.connectionProblem();
     }
 
     /** Returns the number of inbound plaintext connections. */
-    public int plain() {
+    public int plainConnections() {
         PeerPort open = port;
-        return open == null ? 0 : open.plain();
+        return open == null ? 0 : open.plainConnections();
     }
 
     public int formatLevel(String address) {

@@ -23,10 +23,10 @@ public final class PeerLink {
     public static final long MAX_QUEUED = MemoryLimits.OUTBOUND_FRAMES;
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
-    private static final int GATHER = 256 << 10;
+    private static final int WRITE_BUFFER_BYTES = 256 << 10;
     private static final long FIRST_BACKOFF_MS = 10;
     private static final long MAX_BACKOFF_MS = 500;
-    private static final long TROUBLED_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final HostPort address;
     private final @Nullable NodeTls tls;
@@ -36,21 +36,21 @@ public final class PeerLink {
     private final Thread thread;
 
     /** The current channel, set even while it is being opened. */
-    private volatile @Nullable Line line;
+    private volatile @Nullable PeerChannel channel;
 
     private volatile @Nullable OutboundConnection connection;
 
     /** The highest format level that the peer can read; 0 until it has reported that on the current connection. */
     private volatile int formatLevel;
 
-    private volatile long troubledAt = System.nanoTime();
-    private volatile @Nullable String trouble;
+    private volatile long failingSince = System.nanoTime();
+    private volatile @Nullable String lastError;
 
     /** How the last connection ended, if the peer had sent nothing on it. */
-    private volatile @Nullable String unheard;
+    private volatile @Nullable String noResponseReason;
 
     /** Whether {@link #lastError} occurred after the peer had accepted a connection. */
-    private volatile boolean broken;
+    private volatile boolean failedAfterConnect;
 
     private long backoff = FIRST_BACKOFF_MS;
 
@@ -66,14 +66,14 @@ public final class PeerLink {
      */
     public PeerLink(
             HostPort address,
-            long start,
+            long processId,
             SocketFactory sockets,
             @Nullable NodeTls tls,
             boolean data,
             Consumer<PeerLink> whenIdle) {
         this.tls = tls;
         this.address = address;
-        this.dialer = new Dialer(address, start, sockets, tls, data);
+        this.dialer = new Dialer(address, processId, sockets, tls, data);
         this.whenIdle = whenIdle;
         thread = new Thread(this::run, "raftqueue-to-" + address);
         thread.setDaemon(true);
@@ -117,15 +117,17 @@ public final class PeerLink {
                 boolean connected = false;
                 try {
                     if (buffer == null) {
-                        buffer = tls == null ? ByteBuffer.allocateDirect(GATHER) : ByteBuffer.allocate(GATHER);
+                        buffer = tls == null
+                                ? ByteBuffer.allocateDirect(WRITE_BUFFER_BYTES)
+                                : ByteBuffer.allocate(WRITE_BUFFER_BYTES);
                     }
-                    Line open = dialer.dial(opening -> line = opening);
+                    PeerChannel open = dialer.dial(opening -> channel = opening);
                     connected = true;
                     while (open != null) {
                         open = serve(open, buffer);
                     }
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                    pauseAfter(e, connected); // there may be memory again later
+                    backOff(e, connected); // there may be memory again later
                 }
             }
             whenIdle.accept(this);
@@ -138,8 +140,8 @@ public final class PeerLink {
     }
 
     /** Uses a connection until it closes. Returns the TLS connection that replaces it, if any. */
-    private @Nullable Line serve(Line open, ByteBuffer buffer) throws IOException {
-        line = open;
+    private @Nullable PeerChannel serve(PeerChannel open, ByteBuffer buffer) throws IOException {
+        channel = open;
         var serving = new OutboundConnection(open, queue, buffer);
         try (serving) {
             connection = serving;
@@ -147,11 +149,11 @@ public final class PeerLink {
             do {
                 if (serving.formatLevel() > 0) {
                     formatLevel = serving.formatLevel();
-                    unheard = null;
+                    noResponseReason = null;
                     backoff = FIRST_BACKOFF_MS;
                 }
-                trouble = serving.misled();
-                Line secured = dialer.mayBeSecured(open) ? dialer.secured() : null;
+                lastError = serving.dropReason();
+                PeerChannel secured = dialer.shouldRetryTls(open) ? dialer.tryUpgrade() : null;
                 if (secured != null) {
                     serving.finish();
                     return secured;
@@ -161,26 +163,26 @@ public final class PeerLink {
         } finally {
             connection = null;
             formatLevel = 0; // the peer may come back as another release
-            unheard = serving.formatLevel() == 0 ? whyUnheard(serving) : null;
+            noResponseReason = serving.formatLevel() == 0 ? describeNoResponse(serving) : null;
         }
     }
 
-    private String whyUnheard(OutboundConnection ended) {
-        return ended.isSilent()
+    private String describeNoResponse(OutboundConnection ended) {
+        return ended.hasTimedOut()
                 ? "it accepts connections, but does not respond: its process may be suspended, or have no "
                         + "processor time"
                 : "it closes each connection without a response: "
                         + (tls == null ? "it may require a certificate, " : "") + "its log says why";
     }
 
-    private void pauseAfter(Throwable failure, boolean connected) throws InterruptedException {
+    private void backOff(Throwable failure, boolean connected) throws InterruptedException {
         LOG.debug("link to {}: {}", address, failure.toString());
         disconnect();
-        if (trouble == null) {
-            troubledAt = System.nanoTime();
+        if (lastError == null) {
+            failingSince = System.nanoTime();
         }
-        broken = connected;
-        trouble = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+        failedAfterConnect = connected;
+        lastError = failure.getMessage() == null ? failure.toString() : failure.getMessage();
         queue.clear(); // the queued messages are stale by now, and Raft retransmits
         Thread.sleep(backoff);
         backoff = Math.min(MAX_BACKOFF_MS, backoff * 2);
@@ -195,25 +197,25 @@ public final class PeerLink {
 
     /** Why the last message could not be sent, or null if it was sent. */
     @Nullable
-    public String trouble() {
-        String known = trouble;
-        String unanswered = unheard;
-        return unanswered == null || (known != null && !broken) ? known : unanswered;
+    public String connectionProblem() {
+        String known = lastError;
+        String noResponse = noResponseReason;
+        return noResponse == null || (known != null && !failedAfterConnect) ? known : noResponse;
     }
 
     /** Whether there has been no connection to this address for a while. */
     public boolean isUnreachable() {
-        return !connected() && System.nanoTime() - troubledAt >= TROUBLED_NANOS;
+        return !connected() && System.nanoTime() - failingSince >= UNREACHABLE_AFTER_NANOS;
     }
 
     boolean connected() {
-        Line open = line;
+        PeerChannel open = channel;
         return open != null && open.isOpen();
     }
 
     private void disconnect() {
-        Line open = line;
-        line = null;
+        PeerChannel open = channel;
+        channel = null;
         try {
             if (open != null) {
                 open.channel().close();

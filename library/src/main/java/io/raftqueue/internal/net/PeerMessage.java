@@ -87,14 +87,14 @@ public sealed interface PeerMessage {
      * Reports that the batch was not appended. If {@code expectedSerial} > 0, the sender has to resend from that
      * serial.
      */
-    record ForwardRefused(long epoch, long expectedSerial) implements PeerMessage {
+    record ForwardRejected(long epoch, long expectedSerial) implements PeerMessage {
         @Override
         public void write(WireWriter out) {
             out.putLong(epoch).putLong(expectedSerial);
         }
 
         static PeerMessage read(WireReader in) {
-            return new ForwardRefused(in.getLong(), in.getLong());
+            return new ForwardRejected(in.getLong(), in.getLong());
         }
     }
 
@@ -104,10 +104,10 @@ public sealed interface PeerMessage {
      * @param probedAddress the address to which this was sent. The response echoes it, because the node may advertise a
      *     different one
      */
-    record Hello(String asked) implements PeerMessage {
+    record Hello(String probedAddress) implements PeerMessage {
         @Override
         public void write(WireWriter out) {
-            out.putShortString(asked);
+            out.putShortString(probedAddress);
         }
 
         static PeerMessage read(WireReader in) {
@@ -123,26 +123,26 @@ public sealed interface PeerMessage {
      * @param leaderId empty if unknown, like its addresses
      * @param probedAddress from the {@link Hello}
      */
-    record HelloAnswer(
+    record HelloResponse(
             String id,
             String raftAddress,
             String httpAddress,
             @Nullable UUID clusterId,
-            boolean knowsAsker,
+            boolean knowsRequester,
             String leaderId,
             String leaderRaftAddress,
-            String asked)
+            String probedAddress)
             implements PeerMessage {
         @Override
         public void write(WireWriter out) {
             out.putShortString(id).putShortString(raftAddress).putShortString(httpAddress);
             PeerCodec.putUuid(out, clusterId);
-            out.putFlag(knowsAsker);
-            out.putShortString(leaderId).putShortString(leaderRaftAddress).putShortString(asked);
+            out.putFlag(knowsRequester);
+            out.putShortString(leaderId).putShortString(leaderRaftAddress).putShortString(probedAddress);
         }
 
         static PeerMessage read(WireReader in) {
-            return new HelloAnswer(
+            return new HelloResponse(
                     PeerCodec.name(in),
                     PeerCodec.address(in),
                     PeerCodec.name(in),
@@ -174,14 +174,14 @@ public sealed interface PeerMessage {
      * Reports the sender's cluster wall clock to a candidate, in milliseconds. Sent only to members that read format
      * level 6.
      */
-    record Calendar(long millis) implements PeerMessage {
+    record WallClockTime(long millis) implements PeerMessage {
         @Override
         public void write(WireWriter out) {
             out.putLong(millis);
         }
 
         static PeerMessage read(WireReader in) {
-            return new Calendar(in.getLong());
+            return new WallClockTime(in.getLong());
         }
     }
 
@@ -238,7 +238,7 @@ public sealed interface PeerMessage {
         }
     }
 
-    record AdminAnswer(long requestId, Outcome outcome, String text) implements PeerMessage {
+    record AdminResponse(long requestId, Outcome outcome, String text) implements PeerMessage {
         public enum Outcome {
             DONE(1),
             CATCHING_UP(2),
@@ -273,11 +273,11 @@ public sealed interface PeerMessage {
 
         @Override
         public void write(WireWriter out) {
-            out.putLong(requestId).putByte(outcome.number).putShortString(PeerCodec.shortened(text));
+            out.putLong(requestId).putByte(outcome.number).putShortString(PeerCodec.truncate(text));
         }
 
         static PeerMessage read(WireReader in) {
-            return new AdminAnswer(in.getLong(), Outcome.read(in), in.getShortString("text"));
+            return new AdminResponse(in.getLong(), Outcome.read(in), in.getShortString("text"));
         }
     }
 

@@ -21,9 +21,9 @@ public interface PeerNetwork {
     }
 
     /** Whether senders are authenticated. */
-    default boolean verifies() {
+    default boolean authenticatesPeers() {
         NodeTls tls = tls();
-        return tls != null && !tls.prefers();
+        return tls != null && !tls.allowsPlaintext();
     }
 
     /** Returns the number of inbound plaintext connections. */
@@ -32,7 +32,7 @@ public interface PeerNetwork {
     }
 
     /** Why messages to this address fail; null if they do not, or none was sent yet. */
-    default @Nullable String trouble(String raftAddress) {
+    default @Nullable String connectionProblem(String raftAddress) {
         return null;
     }
 }

@@ -34,16 +34,16 @@ public final class PeerPort {
     public static final int MAX_INBOUND = 64;
 
     /** A connection that is idle for this long is closed. Members send every second, or reconnect. */
-    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Well within the timeout of {@link Pulses}. */
+    /** Well within the timeout of {@link KeepAliveMonitor}. */
     private static final int CHECK_MS = 1_000;
     /** The maximum pause within a frame, because its memory is already allocated. */
     private static final int FRAME_TIMEOUT_MS = 5_000;
 
     private static final int GREETING_TIMEOUT_MS = 2_000;
     private static final long ACCEPT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long KNOWN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long MEMBER_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerPort.class);
 
@@ -54,19 +54,19 @@ public final class PeerPort {
     private final Consumer<Thread> starter;
     private final Set<InboundConnection> inbound = ConcurrentHashMap.newKeySet();
     private final FrameMemory memory = FrameMemory.ofThisProcess();
-    private final LimitedWarnings malformed = new LimitedWarnings(1, LOG::warn);
-    private final LimitedWarnings refused = new LimitedWarnings(1, LOG::warn);
-    private final LimitedWarnings turnedAway = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings malformedWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings acceptWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings tlsWarnings = new LimitedWarnings(1, LOG::warn);
     private volatile boolean closed;
     private volatile @Nullable Thread acceptor;
 
     /** Receives events on the threads that read the connections. The source is the address of the other end. */
     public interface Listener {
         /** Called when the peer has presented a member's certificate, before its greeting. */
-        default void verified(HostPort source, TlsConnection connection) {}
+        default void onAuthenticated(HostPort source, TlsConnection connection) {}
 
         /** Called when a greeting has arrived. {@code processId} is the random id of the sending process. */
-        void greeted(HostPort source, long start);
+        void onGreeting(HostPort source, long processId);
 
         /**
          * Called when a frame has arrived. An IllegalArgumentException closes the connection.
@@ -74,12 +74,12 @@ public final class PeerPort {
          * @param inline whether the frame is small and no further one is buffered, so that this thread can afford to
          *     process it
          */
-        void received(HostPort source, byte[] frame, boolean atLeisure);
+        void onFrame(HostPort source, byte[] frame, boolean inline);
 
         /** Whether the remote process is a member. */
         boolean isMember(HostPort source);
 
-        void ended(HostPort source);
+        void onClosed(HostPort source);
     }
 
     /**
@@ -110,14 +110,14 @@ public final class PeerPort {
         acceptor = Thread.currentThread();
         while (!closed) {
             try {
-                inbound.forEach(InboundConnection::pulseIfBusy);
-                closeSilent(System.nanoTime());
+                inbound.forEach(InboundConnection::sendKeepAliveIfBusy);
+                closeIdle(System.nanoTime());
                 admit(server.accept());
-            } catch (SocketTimeoutException nobody) {
+            } catch (SocketTimeoutException timeout) {
                 // check the connections again
             } catch (IOException | OutOfMemoryError e) {
                 if (!closed) {
-                    refused.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
+                    acceptWarnings.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
                     // Usually the process has no file descriptors or threads left, so an immediate retry would fail
                     // too.
                     LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
@@ -126,9 +126,9 @@ public final class PeerPort {
         }
     }
 
-    void closeSilent(long now) throws IOException {
+    void closeIdle(long now) throws IOException {
         for (InboundConnection connection : inbound) {
-            if (connection.silentNanos(now) >= SILENCE_NANOS) {
+            if (connection.idleNanos(now) >= IDLE_TIMEOUT_NANOS) {
                 LOG.debug("connection from {} is idle", connection.socket.getRemoteSocketAddress());
                 connection.socket.close();
             }
@@ -139,9 +139,10 @@ public final class PeerPort {
         InboundConnection connection = new InboundConnection(socket);
         boolean isRead = false;
         try {
-            for (InboundConnection last : InboundConnection.beyond(MAX_INBOUND - 1, List.copyOf(inbound))) {
-                inbound.remove(last);
-                last.socket.close();
+            for (InboundConnection evicted :
+                    InboundConnection.selectForEviction(MAX_INBOUND - 1, List.copyOf(inbound))) {
+                inbound.remove(evicted);
+                evicted.socket.close();
             }
             inbound.add(connection);
             daemon(() -> read(connection), "raftqueue-from-" + socket.getRemoteSocketAddress());
@@ -160,32 +161,32 @@ public final class PeerPort {
         try (socket) {
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
-            KeepAlive pulses = connection.open(tls, GREETING_TIMEOUT_MS);
-            connection.pulses = pulses;
+            KeepAlive keepAlive = connection.open(tls, GREETING_TIMEOUT_MS);
+            connection.keepAlive = keepAlive;
             TlsConnection secure = connection.tls;
             if (secure != null) {
-                listener.verified(source, secure);
+                listener.onAuthenticated(source, secure);
             }
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
-            var buffer = new ReadBuffer(pulses);
+            var buffer = new ReadBuffer(keepAlive);
             DataInputStream in = new DataInputStream(buffer);
-            long start = Frames.readGreeting(in);
-            listener.greeted(source, start);
-            connection.greeted(start);
+            long processId = Frames.readGreeting(in);
+            listener.onGreeting(source, processId);
+            connection.onGreeting(processId);
             closeReplaced(connection);
             socket.setSoTimeout(0); // with a timeout, each read would take three system calls
             while (!closed) {
                 int length = Frames.readLength(in);
-                if (length <= FrameMemory.FREE) {
+                if (length <= FrameMemory.MAX_UNCOUNTED_BYTES) {
                     byte[] frame = Frames.readPayload(in, length);
                     connection.busy = connection.member;
-                    listener.received(source, frame, connection.member && buffer.isEmpty());
+                    listener.onFrame(source, frame, connection.member && buffer.isEmpty());
                 } else {
                     readLarge(connection, source, in, length);
                 }
                 connection.busy = false;
-                connection.heardAt = System.nanoTime();
-                connection.spoke = true;
+                connection.lastFrameAt = System.nanoTime();
+                connection.receivedFrame = true;
                 connection.member = connection.member || listener.isMember(source);
             }
         } catch (SocketTimeoutException e) {
@@ -194,7 +195,7 @@ public final class PeerPort {
                     socket.getRemoteSocketAddress(),
                     connection.greeted ? "" : " and sent no greeting");
         } catch (SSLException e) {
-            turnedAway.add(
+            tlsWarnings.add(
                     "rejected a connection from " + socket.getRemoteSocketAddress() + ": "
                             + (tls == null ? e.getMessage() : tls.reason(e)),
                     System.nanoTime());
@@ -203,14 +204,14 @@ public final class PeerPort {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
-            malformed.add(
+            malformedWarnings.add(
                     "malformed message from " + socket.getRemoteSocketAddress() + ": " + e.getMessage()
                             + "; the connection is closed",
                     System.nanoTime());
         } finally {
             inbound.remove(connection);
             if (!closed) {
-                listener.ended(source);
+                listener.onClosed(source);
             }
         }
     }
@@ -225,46 +226,46 @@ public final class PeerPort {
     }
 
     /** Returns the number of plaintext connections. */
-    int plain() {
+    int plainConnections() {
         return (int) inbound.stream().filter(c -> c.greeted && c.tls == null).count();
     }
 
     private void readLarge(InboundConnection connection, HostPort source, DataInputStream in, int length)
             throws IOException, InterruptedException {
-        if (length > FrameMemory.MAX_OF_STRANGER) {
+        if (length > FrameMemory.MAX_NON_MEMBER_FRAME_BYTES) {
             awaitMember(connection, source, length);
         }
         boolean member = connection.member;
         connection.busy = member;
-        memory.take(length, member);
+        memory.acquire(length, member);
         try {
             connection.socket.setSoTimeout(FRAME_TIMEOUT_MS);
             byte[] frame = Frames.readPayload(in, length);
             connection.socket.setSoTimeout(0);
-            listener.received(source, frame, false);
+            listener.onFrame(source, frame, false);
         } finally {
-            memory.giveBack(length, member);
+            memory.release(length, member);
         }
     }
 
     /** Waits a little for a member to identify itself on its other connection. */
     private void awaitMember(InboundConnection connection, HostPort source, int length) {
-        long began = System.nanoTime();
+        long startedAt = System.nanoTime();
         while (!connection.member) {
             connection.member = listener.isMember(source);
             if (!connection.member) {
-                if (closed || System.nanoTime() - began >= TimeUnit.MILLISECONDS.toNanos(GREETING_TIMEOUT_MS)) {
+                if (closed || System.nanoTime() - startedAt >= TimeUnit.MILLISECONDS.toNanos(GREETING_TIMEOUT_MS)) {
                     throw new IllegalArgumentException(
                             "a frame of " + length + " bytes from a sender that is not a member");
                 }
-                LockSupport.parkNanos(KNOWN_PAUSE_NANOS);
+                LockSupport.parkNanos(MEMBER_POLL_NANOS);
             }
         }
     }
 
     private static final class ReadBuffer extends BufferedInputStream {
         ReadBuffer(InputStream in) {
-            super(in, KeepAlive.MOST_AT_ONCE);
+            super(in, KeepAlive.MAX_READ_BYTES);
         }
 
         /** Unlike {@link #available}, without a system call. */

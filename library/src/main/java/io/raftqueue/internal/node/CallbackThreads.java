@@ -18,29 +18,29 @@ import org.jspecify.annotations.Nullable;
  * whenever queued callbacks make no progress for one check interval.
  */
 final class CallbackThreads implements Executor {
-    private static final long MOMENT_MILLIS = 20;
-    private static final int MOST_MORE = 256;
+    private static final long CHECK_INTERVAL_MILLIS = 20;
+    private static final int MAX_EXTRA_THREADS = 256;
 
     private final String name;
     /** The application's context class loader, so that callbacks load classes as on the application's own threads. */
-    private final @Nullable ClassLoader program;
+    private final @Nullable ClassLoader contextClassLoader;
 
     private final ForkJoinPool pool;
     private final ScheduledExecutorService timer;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean watched = new AtomicBoolean();
-    private final AtomicInteger more = new AtomicInteger();
+    private final AtomicInteger extraThreads = new AtomicInteger();
 
     CallbackThreads(String name, ScheduledExecutorService timer) {
         this.name = name;
         this.timer = timer;
-        this.program = Thread.currentThread().getContextClassLoader();
+        this.contextClassLoader = Thread.currentThread().getContextClassLoader();
         this.pool = new ForkJoinPool(
                 Math.max(2, Runtime.getRuntime().availableProcessors()),
-                its -> {
-                    var worker = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(its);
+                owner -> {
+                    var worker = ForkJoinPool.defaultForkJoinWorkerThreadFactory.newThread(owner);
                     worker.setName(name + "-" + worker.getPoolIndex());
-                    worker.setContextClassLoader(program);
+                    worker.setContextClassLoader(contextClassLoader);
                     return worker;
                 },
                 null,
@@ -54,7 +54,7 @@ final class CallbackThreads implements Executor {
         try {
             pool.execute(this::runNext);
         } catch (RejectedExecutionException e) {
-            thread().start(); // shut down, but the future must still be completed
+            newExtraThread().start(); // shut down, but the future must still be completed
         }
     }
 
@@ -69,23 +69,23 @@ final class CallbackThreads implements Executor {
 
     private void watch() {
         if (!watched.get() && watched.compareAndSet(false, true)) {
-            lookLater(null);
+            scheduleCheck(null);
         }
     }
 
-    private void lookLater(@Nullable Runnable first) {
-        var unused = timer.schedule(() -> look(first), MOMENT_MILLIS, TimeUnit.MILLISECONDS);
+    private void scheduleCheck(@Nullable Runnable first) {
+        var unused = timer.schedule(() -> checkProgress(first), CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
      * @param before the callback that was at the head at the previous check
      */
-    private void look(@Nullable Runnable before) {
+    private void checkProgress(@Nullable Runnable before) {
         Runnable first = waiting.peek();
         if (first != null) {
-            lookLater(first); // first, because creating a thread may fail
-            if (first == before && more.get() < MOST_MORE) {
-                thread().start();
+            scheduleCheck(first); // first, because creating a thread may fail
+            if (first == before && extraThreads.get() < MAX_EXTRA_THREADS) {
+                newExtraThread().start();
             }
         } else {
             watched.set(false);
@@ -98,16 +98,16 @@ final class CallbackThreads implements Executor {
     }
 
     /** Creates an extra thread that exits when no callback is queued. */
-    private Thread thread() {
+    private Thread newExtraThread() {
         Thread thread = DaemonThreads.named(name + "-more").newThread(() -> {
-            more.incrementAndGet();
+            extraThreads.incrementAndGet();
             try {
                 while (runNext()) {}
             } finally {
-                more.decrementAndGet();
+                extraThreads.decrementAndGet();
             }
         });
-        thread.setContextClassLoader(program);
+        thread.setContextClassLoader(contextClassLoader);
         return thread;
     }
 
@@ -118,7 +118,7 @@ final class CallbackThreads implements Executor {
     void shutdown() {
         pool.shutdown();
         if (watched.compareAndSet(false, true)) {
-            look(null);
+            checkProgress(null);
         }
     }
 }

@@ -52,7 +52,7 @@ public final class ConnectedClient implements RaftQueueClient {
                 true,
                 false,
                 List.of());
-        this.node = ReplicatedNode.over(options, ignored -> replica);
+        this.node = ReplicatedNode.withBackend(options, ignored -> replica);
     }
 
     /** See {@link ReplicatedNode#tracing}. */
@@ -73,7 +73,7 @@ public final class ConnectedClient implements RaftQueueClient {
     @Override
     public List<QueueStats> queues() {
         node.checkRunning();
-        Calls.await(replica.lookAtAll());
+        Calls.await(replica.refreshAllStats());
         return node.queues();
     }
 
@@ -89,6 +89,6 @@ public final class ConnectedClient implements RaftQueueClient {
 
     @Override
     public String toString() {
-        return replica.situationNow();
+        return replica.describeState();
     }
 }

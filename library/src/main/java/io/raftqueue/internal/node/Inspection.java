@@ -5,7 +5,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.nio.charset.StandardCharsets;
@@ -34,34 +34,35 @@ final class Inspection<T> {
      * state.
      */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
-        Set<io.raftqueue.internal.queue.StoredState> wanted = stored(states);
-        var shown = new Decoded<MessageStatus<T>>(queue.undecodable);
+        Set<io.raftqueue.internal.queue.StoredState> wanted = toStoredStates(states);
+        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable);
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
-        while (shown.size() < limit && from < end) {
-            int most = Math.min(Browse.ONE_MOMENT, limit - shown.size()); // a lookup blocks the Raft thread
-            QueueBackend.Messages found = Calls.await(backend.messages(queue.name(), wanted, from, most));
+        while (results.size() < limit && from < end) {
+            int pageSize =
+                    Math.min(BrowseIterator.PAGE_SIZE, limit - results.size()); // a lookup blocks the Raft thread
+            QueueBackend.Messages found = Calls.await(backend.messages(queue.name(), wanted, from, pageSize));
             for (StoredMessage message : found.messages()) {
-                StoredBody now = StoredBody.read(backend, queue.name(), found.queueUid(), wanted, message);
-                if (now != null) { // otherwise it was removed in the meantime
-                    shown.add(() -> status(found, now.message(), now.body()));
+                StoredBody current = StoredBody.read(backend, queue.name(), found.queueUid(), wanted, message);
+                if (current != null) { // otherwise it was removed in the meantime
+                    results.add(() -> status(found, current.message(), current.body()));
                 }
                 from = message.id() + 1;
             }
-            if (found.messages().size() < most) {
+            if (found.messages().size() < pageSize) {
                 break;
             }
-            QueueFigures now = backend.figures(queue.name());
-            end = Math.min(end, now == null ? 0 : now.nextId()); // terminate even if sends continue
+            ReplicatedQueueStats current = backend.queueStats(queue.name());
+            end = Math.min(end, current == null ? 0 : current.nextId()); // terminate even if sends continue
         }
-        return shown.all();
+        return results.all();
     }
 
     private MessageStatus<T> status(QueueBackend.Messages found, StoredMessage message, MessageBody body) {
         MessageBody error = message.errorQueue() == 0 ? null : error(message.errorQueue(), message.errorBody());
         return new MessageStatus<>(
                 queue.decoded(FetchedMessage.encoded(message.id(), body), "it is still in the queue, and"),
-                shown(message.state()),
+                toPublicState(message.state()),
                 message.deliveries(),
                 message.holder() == null ? null : found.members().get(message.holder()),
                 message.until() == 0
@@ -99,7 +100,7 @@ final class Inspection<T> {
         }
     }
 
-    static MessageState shown(io.raftqueue.internal.queue.StoredState state) {
+    static MessageState toPublicState(io.raftqueue.internal.queue.StoredState state) {
         return switch (state) {
             case READY -> MessageState.READY;
             case LEASED -> MessageState.LEASED;
@@ -108,10 +109,10 @@ final class Inspection<T> {
         };
     }
 
-    static Set<io.raftqueue.internal.queue.StoredState> stored(Set<MessageState> states) {
+    static Set<io.raftqueue.internal.queue.StoredState> toStoredStates(Set<MessageState> states) {
         var stored = EnumSet.noneOf(io.raftqueue.internal.queue.StoredState.class);
         for (io.raftqueue.internal.queue.StoredState state : io.raftqueue.internal.queue.StoredState.values()) {
-            if (states.contains(shown(state))) {
+            if (states.contains(toPublicState(state))) {
                 stored.add(state);
             }
         }

@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 
 /** Repeatedly requests a leadership transfer from the replica until the status shows the new leader. */
 final class LeadershipTransfer {
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Supplier<NodeStatus> currentStatus;
     private final Consumer<String> handOver;
     private final ScheduledExecutorService timer;
-    private final String to;
+    private final String target;
     private final long deadline;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
 
@@ -27,60 +27,60 @@ final class LeadershipTransfer {
             Supplier<NodeStatus> currentStatus,
             Consumer<String> handOver,
             ScheduledExecutorService timer,
-            String to,
+            String target,
             long deadline) {
         this.currentStatus = currentStatus;
         this.handOver = handOver;
         this.timer = timer;
-        this.to = to;
+        this.target = target;
         this.deadline = deadline;
     }
 
-    CompletableFuture<Void> begin() {
+    CompletableFuture<Void> start() {
         NodeStatus status = currentStatus.get();
         MemberStatus next = status.members().stream()
-                .filter(member -> member.id().equals(to))
+                .filter(member -> member.id().equals(target))
                 .findFirst()
                 .orElse(null);
         if (next == null) {
-            done.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, "no member is called " + to));
-        } else if (to.equals(status.leaderId())) {
+            done.completeExceptionally(new MembershipException(Reason.UNKNOWN_MEMBER, "no member is called " + target));
+        } else if (target.equals(status.leaderId())) {
             done.complete(null);
         } else if (status.leaderId() == null) {
             done.completeExceptionally(new NoLeaderException(
                     "not applied: there is no leader to transfer leadership from; the members will elect "
                             + "one automatically"));
         } else if (!status.id().equals(status.leaderId())) {
-            refuse("only the leader can transfer leadership, and the leader is " + status.leaderId()
+            reject("only the leader can transfer leadership, and the leader is " + status.leaderId()
                     + ": send the request there");
         } else if (!next.voter()) {
-            refuse(to + " is not a voter yet: retry when it has caught up");
+            reject(target + " is not a voter yet: retry when it has caught up");
         } else if (!next.reachable()) {
-            refuse(to + " is unreachable");
+            reject(target + " is unreachable");
         } else {
-            look();
+            poll();
         }
         return done;
     }
 
-    private void refuse(String why) {
-        done.completeExceptionally(new MembershipException(Reason.CONFLICT, "nothing was changed: " + why));
+    private void reject(String reason) {
+        done.completeExceptionally(new MembershipException(Reason.CONFLICT, "nothing was changed: " + reason));
     }
 
-    private void look() {
+    private void poll() {
         NodeStatus status = currentStatus.get();
         String leader = status.leaderId();
-        if (to.equals(leader)) {
+        if (target.equals(leader)) {
             done.complete(null);
         } else if (leader != null && !leader.equals(status.id())) {
             done.completeExceptionally(new MembershipException(
                     Reason.CONFLICT, leader + " was elected in the meantime: send the request there"));
         } else if (System.nanoTime() - deadline >= 0) {
             done.completeExceptionally(new OutcomeUnknownException(
-                    to + " did not become the leader in time, but still may; a retry is safe (" + status + ")"));
+                    target + " did not become the leader in time, but still may; a retry is safe (" + status + ")"));
         } else {
-            handOver.accept(to);
-            var unused = timer.schedule(this::look, LOOK_AGAIN_NANOS, TimeUnit.NANOSECONDS);
+            handOver.accept(target);
+            var unused = timer.schedule(this::poll, POLL_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
         }
     }
 }

@@ -27,22 +27,22 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     private static final Logger LOG = LoggerFactory.getLogger(LeasedMessage.class);
 
     private final Leases<T> leases;
-    final FetchedMessage taken;
+    final FetchedMessage fetched;
     final FetchedMessage.Lease lease;
     /** The {@link System#nanoTime()} until which the lease is guaranteed to last. */
-    volatile long ends;
+    volatile long leaseDeadline;
 
     /** Whether the consumer has settled it. */
     volatile boolean settled;
 
     /** The last attempt to settle it through this object, excluding an ack with sends. */
-    volatile @Nullable Attempt<T> ending;
+    volatile @Nullable Attempt<T> lastAttempt;
 
     /** Whether its batch attempted to settle it and the outcome is unknown. */
-    volatile boolean tried;
+    volatile boolean outcomeUnknown;
 
     /** Whether the payload has been accessed. */
-    volatile boolean begun;
+    volatile boolean payloadAccessed;
 
     /** Whether this delivery is known to be settled or stale, so that no further command for it has any effect. */
     volatile boolean ended;
@@ -50,21 +50,21 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     @GuardedBy("this")
     private @Nullable Message<T> message;
 
-    LeasedMessage(Leases<T> leases, FetchedMessage taken) {
+    LeasedMessage(Leases<T> leases, FetchedMessage fetched) {
         this.leases = leases;
-        this.taken = taken;
-        this.lease = Objects.requireNonNull(taken.lease(), "it was taken, not leased");
-        this.ends = lease.endsNanos();
+        this.fetched = fetched;
+        this.lease = Objects.requireNonNull(fetched.lease(), "it was taken, not leased");
+        this.leaseDeadline = lease.endsNanos();
     }
 
     @Override
     public int size() {
-        return taken.size();
+        return fetched.size();
     }
 
     @Override
     public long queueUid() {
-        return taken.queueUid();
+        return fetched.queueUid();
     }
 
     @Override
@@ -84,17 +84,17 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public @Nullable Attempt<T> lastAttempt() {
-        return ending;
+        return lastAttempt;
     }
 
     /** Returns the identifier of this delivery in the state machine. */
-    DeliveryCommand.Delivery named() {
-        return new DeliveryCommand.Delivery(taken.id(), lease.entry());
+    DeliveryCommand.Delivery deliveryId() {
+        return new DeliveryCommand.Delivery(fetched.id(), lease.entry());
     }
 
     @Override
     public long id() {
-        return taken.id();
+        return fetched.id();
     }
 
     @Override
@@ -104,10 +104,10 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public synchronized Message<T> message() {
-        begun = true;
+        payloadAccessed = true;
         Message<T> decoded = message;
         if (decoded == null) {
-            decoded = leases.decoded(taken);
+            decoded = leases.decoded(fetched);
             message = decoded;
         }
         return decoded;
@@ -120,23 +120,23 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public String receipt() {
-        return leases.receipt(taken.queueUid(), named());
+        return leases.receipt(fetched.queueUid(), deliveryId());
     }
 
     @Override
     public Duration leaseRemaining() {
-        return Duration.ofNanos(Math.max(0, ends - System.nanoTime()));
+        return Duration.ofNanos(Math.max(0, leaseDeadline - System.nanoTime()));
     }
 
-    private void settle(Settlement how) {
-        Calls.await(settleAsync(how));
-        leases.tellIfDead(this, how);
+    private void settle(Settlement settlement) {
+        Calls.await(settleAsync(settlement));
+        leases.logIfDeadLettered(this, settlement);
     }
 
     /** Fails with a {@link StaleDeliveryException} if the delivery is stale. Completes on the backend's threads. */
-    CompletableFuture<@Nullable Void> settleAsync(Settlement how) {
-        return Calls.offEngine(
-                leases.settleOwn(List.of(this), how),
+    CompletableFuture<@Nullable Void> settleAsync(Settlement settlement) {
+        return Calls.completeOn(
+                leases.settleLeased(List.of(this), settlement),
                 stale -> {
                     if (!stale.isEmpty()) {
                         throw leases.stale(id());
@@ -147,23 +147,24 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     /** Records a settlement in flight, so that a later close does not undo it. */
-    void settling(Attempt<T> by) {
-        if (by.how().kind() != Settlement.Kind.EXTEND) {
+    void onSettling(Attempt<T> attempt) {
+        if (attempt.settlement().kind() != Settlement.Kind.EXTEND) {
             settled = true;
-            tried = false;
-            ending = by;
+            outcomeUnknown = false;
+            lastAttempt = attempt;
         }
     }
 
     /**
      * @param submittedAt the {@link System#nanoTime()} at which the settlement was submitted
      */
-    void wasSettled(Settlement how, boolean stale, long since) {
-        boolean extended = how.kind() == Settlement.Kind.EXTEND;
+    void onSettled(Settlement settlement, boolean stale, long submittedAt) {
+        boolean extended = settlement.kind() == Settlement.Kind.EXTEND;
         if (stale || !extended) {
             ended = true;
-        } else if (how.time() != null) {
-            ends = Math.max(ends, since + how.time().toNanos());
+        } else if (settlement.time() != null) {
+            leaseDeadline =
+                    Math.max(leaseDeadline, submittedAt + settlement.time().toNanos());
         }
     }
 
@@ -174,7 +175,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public List<Long> ack(Consumer<Sends> sends) {
-        return Calls.await(leases.ack(taken.queueUid(), named(), sends).thenApply(ids -> {
+        return Calls.await(leases.ack(fetched.queueUid(), deliveryId(), sends).thenApply(ids -> {
             settled = true; // only on success: if a queue is full, the lease continues
             ended = true;
             return ids;
@@ -183,7 +184,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public CompletableFuture<Void> ackAsync() {
-        return Calls.offEngine(settleAsync(Settlement.ack()), leases.node.threads);
+        return Calls.completeOn(settleAsync(Settlement.ack()), leases.node.threads);
     }
 
     @Override
@@ -227,13 +228,13 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
             LOG.warn(
                     "message {} of queue {} was not settled: it will be redelivered when its lease " + "expires",
                     id(),
-                    taken.queue(),
+                    fetched.queue(),
                     e);
         }
     }
 
     @Override
     public String toString() {
-        return "delivery " + deliveryCount() + " of message " + id() + " of queue " + taken.queue();
+        return "delivery " + deliveryCount() + " of message " + id() + " of queue " + fetched.queue();
     }
 }

@@ -20,7 +20,7 @@ import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.DeliveryCommand.Ending;
+import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
@@ -83,72 +83,77 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
-    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor answers) {
-        return queue.leaseFor(max, waitNanos, answers);
+    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor completionExecutor) {
+        return queue.leaseFor(max, waitNanos, completionExecutor);
     }
 
     @Override
-    public Deliveries<T> together(List<LeasedDelivery<T>> deliveries) {
-        return new Batch(own(deliveries));
+    public Deliveries<T> asBatch(List<LeasedDelivery<T>> deliveries) {
+        return new Batch(downcast(deliveries));
     }
 
     @Override
-    public CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement how) {
-        return settleOwn(own(deliveries), how);
+    public CompletableFuture<List<LeasedDelivery<T>>> settle(
+            List<LeasedDelivery<T>> deliveries, Settlement settlement) {
+        return settleLeased(downcast(deliveries), settlement);
     }
 
-    private List<LeasedMessage<T>> own(List<LeasedDelivery<T>> deliveries) {
-        return deliveries.stream().map(each -> (LeasedMessage<T>) each).toList();
+    private List<LeasedMessage<T>> downcast(List<LeasedDelivery<T>> deliveries) {
+        return deliveries.stream().map(item -> (LeasedMessage<T>) item).toList();
     }
 
     /** Wraps the messages that one caller leased. */
     Deliveries<T> deliveries(List<FetchedMessage> taken) {
         return new Batch(
-                taken.stream().map(each -> new LeasedMessage<>(this, each)).toList());
+                taken.stream().map(item -> new LeasedMessage<>(this, item)).toList());
     }
 
     /** Settles deliveries of the queue with this uid, and returns the positions of the stale ones. */
-    CompletableFuture<List<Integer>> settle(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement how) {
-        return submit(queueUid, deliveries, how).thenApply(result -> stale(result, deliveries.size()));
+    CompletableFuture<List<Integer>> settle(
+            long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
+        return submit(queueUid, deliveries, settlement).thenApply(result -> stale(result, deliveries.size()));
     }
 
     /**
      * Atomically settles deliveries that have the same queue uid. Completes on the backend's threads with the stale
      * deliveries, which were skipped.
      */
-    CompletableFuture<List<LeasedDelivery<T>>> settleOwn(List<LeasedMessage<T>> together, Settlement how) {
-        long begun = System.nanoTime();
+    CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
+        long submittedAt = System.nanoTime();
         CompletableFuture<Result> result = submit(
-                together.get(0).taken.queueUid(),
-                together.stream().map(LeasedMessage::named).toList(),
-                how); // may throw
-        CompletableFuture<List<LeasedDelivery<T>>> done = Calls.offEngine(
+                batch.get(0).fetched.queueUid(),
+                batch.stream().map(LeasedMessage::deliveryId).toList(),
+                settlement); // may throw
+        CompletableFuture<List<LeasedDelivery<T>>> done = Calls.completeOn(
                 result,
-                answer -> {
-                    Set<Integer> stale = new HashSet<>(stale(answer, together.size()));
-                    for (int i = 0; i < together.size(); i++) {
-                        together.get(i).wasSettled(how, stale.contains(i), begun);
+                response -> {
+                    Set<Integer> stale = new HashSet<>(stale(response, batch.size()));
+                    for (int i = 0; i < batch.size(); i++) {
+                        batch.get(i).onSettled(settlement, stale.contains(i), submittedAt);
                     }
                     return stale.stream()
                             .sorted()
-                            .<LeasedDelivery<T>>map(together::get)
+                            .<LeasedDelivery<T>>map(batch::get)
                             .toList();
                 },
                 Runnable::run);
-        var ending = new LeasedDelivery.Attempt<>(how, done);
-        together.forEach(each -> each.settling(ending));
+        var settleAttempt = new LeasedDelivery.Attempt<>(settlement, done);
+        batch.forEach(item -> item.onSettling(settleAttempt));
         return done;
     }
 
-    private CompletableFuture<Result> submit(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement how) {
-        UnaryOperator<Command> place = queue.nextPlace();
-        CompletableFuture<Result> answer = queue.submit(command(queueUid, deliveries, how), place);
-        if (how.error() == null) {
-            return answer;
+    private CompletableFuture<Result> submit(
+            long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
+        UnaryOperator<Command> place = queue.nextPosition();
+        CompletableFuture<Result> response = queue.submit(command(queueUid, deliveries, settlement), place);
+        if (settlement.error() == null) {
+            return response;
         }
         // If there is no disk space for the error text, record the failure without it.
-        return answer.exceptionallyCompose(failure -> Causes.unwrapped(failure) instanceof StorageFullException
-                ? queue.submit(command(queueUid, deliveries, new Settlement(how.kind(), how.time(), null)), place)
+        return response.exceptionallyCompose(failure -> Causes.unwrap(failure) instanceof StorageFullException
+                ? queue.submit(
+                        command(queueUid, deliveries, new Settlement(settlement.kind(), settlement.time(), null)),
+                        place)
                 : CompletableFuture.failedFuture(failure));
     }
 
@@ -159,28 +164,28 @@ final class Leases<T> implements WorkSource<T> {
                 : IntStream.range(0, deliveries).boxed().toList(); // the queue no longer exists
     }
 
-    private Command command(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement how) {
-        long millis = how.time() == null ? -1 : how.time().toMillis();
-        return switch (how.kind()) {
+    private Command command(long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
+        long millis = settlement.time() == null ? -1 : settlement.time().toMillis();
+        return switch (settlement.kind()) {
             case ACK -> new DeliveryCommand.Ack(queue.name(), queueUid, deliveries);
             case EXTEND ->
                 new DeliveryCommand.Extend(
                         queue.name(),
                         queueUid,
                         deliveries,
-                        millis < 0 && !node.stateDecides()
+                        millis < 0 && !node.stateMachineValidates()
                                 ? node.settings(queue.name()).lease().toMillis()
                                 : millis);
-            case NACK -> nack(queueUid, deliveries, Ending.RETRY, millis, how.error());
-            case RELEASE -> nack(queueUid, deliveries, Ending.RELEASE, -1, null);
-            case REJECT -> nack(queueUid, deliveries, Ending.REJECT, -1, how.error());
+            case NACK -> nack(queueUid, deliveries, NackType.RETRY, millis, settlement.error());
+            case RELEASE -> nack(queueUid, deliveries, NackType.RELEASE, -1, null);
+            case REJECT -> nack(queueUid, deliveries, NackType.REJECT, -1, settlement.error());
         };
     }
 
     private Command nack(
             long queueUid,
             List<DeliveryCommand.Delivery> deliveries,
-            Ending ending,
+            NackType settleAttempt,
             long delayMillis,
             @Nullable String error) {
         MessageBody text = error == null
@@ -191,54 +196,55 @@ final class Leases<T> implements WorkSource<T> {
                         Map.of(),
                         System.currentTimeMillis(),
                         null);
-        return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, ending, delayMillis, text);
+        return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, settleAttempt, delayMillis, text);
     }
 
     /** Logs the reason if this settlement dead-lettered the message. */
-    void tellIfDead(LeasedMessage<T> message, Settlement how) {
-        boolean rejected = how.kind() == Settlement.Kind.REJECT;
+    void logIfDeadLettered(LeasedMessage<T> message, Settlement settlement) {
+        boolean rejected = settlement.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
-        if (rejected || (how.kind() == Settlement.Kind.NACK && message.isLast(settings()))) {
+        if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(settings()))) {
             deadLetters.add(
                     "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
                             + (rejected ? "it was rejected" : "it reached the delivery limit of " + count + "")
-                            + (how.error() == null ? "" : ": " + how.error()),
+                            + (settlement.error() == null ? "" : ": " + settlement.error()),
                     System.nanoTime());
         }
     }
 
     @Override
     public void extend(List<LeasedDelivery<T>> deliveries, long leaseNanos) {
-        own(deliveries).stream()
-                .collect(Collectors.groupingBy(each -> each.taken.queueUid()))
-                .forEach((queueUid, those) -> {
-                    for (int from = 0; from < those.size(); from += DeliveryCommand.MOST) {
-                        int to = Math.min(those.size(), from + DeliveryCommand.MOST);
-                        extend(queueUid, those.subList(from, to), leaseNanos);
+        downcast(deliveries).stream()
+                .collect(Collectors.groupingBy(item -> item.fetched.queueUid()))
+                .forEach((queueUid, group) -> {
+                    for (int from = 0; from < group.size(); from += DeliveryCommand.MAX_DELIVERIES) {
+                        int to = Math.min(group.size(), from + DeliveryCommand.MAX_DELIVERIES);
+                        extend(queueUid, group.subList(from, to), leaseNanos);
                     }
                 });
     }
 
     private void extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
-        long begun = System.nanoTime();
-        Settlement how = Settlement.extend(Duration.ofNanos(leaseNanos));
+        long submittedAt = System.nanoTime();
+        Settlement settlement = Settlement.extend(Duration.ofNanos(leaseNanos));
         Calls.whenDone(
-                settle(queueUid, leased.stream().map(LeasedMessage::named).toList(), how), (stale, failure) -> {
+                settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement),
+                (stale, failure) -> {
                     if (failure != null || stale == null) {
                         LOG.debug("leases of queue {} were not extended", queue.name(), failure);
                         return;
                     }
                     for (int i = 0; i < leased.size(); i++) {
-                        LeasedMessage<T> each = leased.get(i);
+                        LeasedMessage<T> item = leased.get(i);
                         if (!stale.contains(i)) {
-                            each.ends = Math.max(each.ends, begun + leaseNanos);
-                        } else if (!each.ended) {
-                            each.ended = true;
-                            if (!each.settled) { // otherwise its handler has just settled it
+                            item.leaseDeadline = Math.max(item.leaseDeadline, submittedAt + leaseNanos);
+                        } else if (!item.ended) {
+                            item.ended = true;
+                            if (!item.settled) { // otherwise its handler has just settled it
                                 LOG.warn(
                                         "the lease of {} expired while it was being handled: it may be "
                                                 + "handled twice",
-                                        each);
+                                        item);
                             }
                         }
                     }
@@ -249,53 +255,55 @@ final class Leases<T> implements WorkSource<T> {
      * Runs an action that parses receipts. A member that has just started may not know the receipt secret yet, so it
      * catches up first rather than reject valid receipts.
      */
-    private <V> CompletableFuture<V> reading(Supplier<CompletableFuture<V>> then) {
+    private <V> CompletableFuture<V> withReceiptSecret(Supplier<CompletableFuture<V>> action) {
         return node.backend.secret() != 0
-                ? then.get()
+                ? action.get()
                 : node.backend
                         .readBarrier(queue.name(), queue.deadline())
-                        .thenComposeAsync(upToDate -> then.get(), node.threads);
+                        .thenComposeAsync(upToDate -> action.get(), node.threads);
     }
 
     /** Settles deliveries by receipt, and returns the stale receipts. */
-    CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement how) {
-        return reading(() -> settleRead(receipts, how));
+    CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement settlement) {
+        return withReceiptSecret(() -> settleReceipts(receipts, settlement));
     }
 
-    private CompletableFuture<List<String>> settleRead(Collection<String> receipts, Settlement how) {
-        Map<Long, List<String>> byLife = new LinkedHashMap<>();
-        Map<String, DeliveryCommand.Delivery> named = new LinkedHashMap<>();
+    private CompletableFuture<List<String>> settleReceipts(Collection<String> receipts, Settlement settlement) {
+        Map<Long, List<String>> byQueueUid = new LinkedHashMap<>();
+        Map<String, DeliveryCommand.Delivery> parsed = new LinkedHashMap<>();
         for (String receipt : receipts) {
-            Receipts.Named each = node.receipts.read(receipt);
-            byLife.computeIfAbsent(each.queueUid(), uid -> new ArrayList<>()).add(receipt);
-            named.put(receipt, each.delivery());
+            Receipts.ParsedReceipt item = node.receipts.read(receipt);
+            byQueueUid
+                    .computeIfAbsent(item.queueUid(), uid -> new ArrayList<>())
+                    .add(receipt);
+            parsed.put(receipt, item.delivery());
         }
         CompletableFuture<List<String>> all = CompletableFuture.completedFuture(List.of());
-        for (Map.Entry<Long, List<String>> life : byLife.entrySet()) {
-            List<String> those = life.getValue();
+        for (Map.Entry<Long, List<String>> entry : byQueueUid.entrySet()) {
+            List<String> group = entry.getValue();
             CompletableFuture<List<Integer>> stale =
-                    settle(life.getKey(), those.stream().map(named::get).toList(), how);
-            all = all.thenCombine(stale, (before, places) -> {
+                    settle(entry.getKey(), group.stream().map(parsed::get).toList(), settlement);
+            all = all.thenCombine(stale, (before, positions) -> {
                 List<String> joined = new ArrayList<>(before);
-                places.forEach(place -> joined.add(those.get(place)));
+                positions.forEach(place -> joined.add(group.get(place)));
                 return List.copyOf(joined);
             });
         }
-        return Calls.offEngine(all, node.threads);
+        return Calls.completeOn(all, node.threads);
     }
 
     CompletableFuture<List<Long>> ack(String receipt, Consumer<Sends> sends) {
-        return reading(() -> {
-            Receipts.Named named = node.receipts.read(receipt);
-            return Calls.offEngine(ack(named.queueUid(), named.delivery(), sends), node.threads);
+        return withReceiptSecret(() -> {
+            Receipts.ParsedReceipt parsed = node.receipts.read(receipt);
+            return Calls.completeOn(ack(parsed.queueUid(), parsed.delivery(), sends), node.threads);
         });
     }
 
     /** Atomically acknowledges a delivery and sends messages. */
     CompletableFuture<List<Long>> ack(long queueUid, DeliveryCommand.Delivery delivery, Consumer<Sends> sends) {
-        var gathered = new SendsWithAck(node);
-        sends.accept(gathered);
-        List<SendingCommand.To> all = gathered.all();
+        var collected = new SendsWithAck(node);
+        sends.accept(collected);
+        List<SendingCommand.TargetedSend> all = collected.all();
         if (all.isEmpty()) {
             return settle(queueUid, List.of(delivery), Settlement.ack()).thenApply(stale -> {
                 if (!stale.isEmpty()) {
@@ -305,11 +313,11 @@ final class Leases<T> implements WorkSource<T> {
             });
         }
         long bytes =
-                all.stream().mapToLong(each -> each.message().payload().length).sum();
-        if (bytes > SendsWithAck.MOST_BYTES) {
+                all.stream().mapToLong(item -> item.message().payload().length).sum();
+        if (bytes > SendsWithAck.MAX_BYTES) {
             return CompletableFuture.failedFuture(new MessageTooLargeException("message " + delivery.id() + " of queue "
                     + queue.name() + " was not acknowledged, and nothing was sent: the sends have " + bytes
-                    + " bytes in all, more than the limit of " + SendsWithAck.MOST_BYTES));
+                    + " bytes in all, more than the limit of " + SendsWithAck.MAX_BYTES));
         }
         return queue.submit(new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all))
                 .thenApply(result -> {
@@ -317,7 +325,7 @@ final class Leases<T> implements WorkSource<T> {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
                         if (refused.why() == Result.Refusal.EXPIRES_FIRST) {
-                            throw node.refusal(queue.name(), refused);
+                            throw node.rejection(queue.name(), refused);
                         }
                         throw refused.why() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()
@@ -357,30 +365,42 @@ final class Leases<T> implements WorkSource<T> {
         @Override
         public List<Delivery<T>> ackAll() {
             return settle(
-                    leased.stream().filter(each -> !each.settled || each.tried).toList(), Settlement.ack());
+                    leased.stream()
+                            .filter(item -> !item.settled || item.outcomeUnknown)
+                            .toList(),
+                    Settlement.ack());
         }
 
-        private List<Delivery<T>> settle(List<LeasedMessage<T>> open, Settlement how) {
-            if (open.isEmpty()) {
+        private List<Delivery<T>> settle(List<LeasedMessage<T>> unsettled, Settlement settlement) {
+            if (unsettled.isEmpty()) {
                 return List.of();
             }
-            CompletableFuture<List<LeasedDelivery<T>>> done = settleOwn(open, how);
-            open.forEach(each -> each.tried = true);
+            CompletableFuture<List<LeasedDelivery<T>>> done = settleLeased(unsettled, settlement);
+            unsettled.forEach(item -> item.outcomeUnknown = true);
             List<LeasedDelivery<T>> stale = Calls.await(done);
-            open.forEach(each -> each.tried = false);
+            unsettled.forEach(item -> item.outcomeUnknown = false);
             return List.copyOf(stale);
         }
 
         @Override
         public void close() {
-            boolean anyBegun = leased.stream()
-                    .anyMatch(each ->
-                            each.begun); // releasing them all would let the caller lease them again in a tight loop
-            List<LeasedMessage<T>> open =
-                    leased.stream().filter(each -> !each.settled).toList();
+            boolean anyAccessed = leased.stream()
+                    .anyMatch(item ->
+                            item.payloadAccessed); // releasing them all would let the caller lease them again in a
+                                                   // tight loop
+            List<LeasedMessage<T>> unsettled =
+                    leased.stream().filter(item -> !item.settled).toList();
             try {
-                settle(open.stream().filter(each -> each.begun || !anyBegun).toList(), Settlement.nack(null));
-                settle(open.stream().filter(each -> !each.begun && anyBegun).toList(), Settlement.release());
+                settle(
+                        unsettled.stream()
+                                .filter(item -> item.payloadAccessed || !anyAccessed)
+                                .toList(),
+                        Settlement.nack(null));
+                settle(
+                        unsettled.stream()
+                                .filter(item -> !item.payloadAccessed && anyAccessed)
+                                .toList(),
+                        Settlement.release());
             } catch (RaftQueueException e) {
                 LOG.warn(
                         "messages of queue {} were not settled: they will be redelivered when their " + "leases expire",

@@ -25,17 +25,17 @@ import org.slf4j.LoggerFactory;
  */
 final class ListenerRelay implements NodeListener {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerRelay.class);
-    private static final long SAME_QUEUE_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long QUEUE_FULL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * @param pending the keys of coalesced events that are queued for this listener
      */
-    private record Told(NodeListener listener, ThreadPoolExecutor thread, Set<String> waiting) {}
+    private record Registration(NodeListener listener, ThreadPoolExecutor thread, Set<String> pending) {}
 
-    private final List<Told> listeners = new CopyOnWriteArrayList<>();
+    private final List<Registration> listeners = new CopyOnWriteArrayList<>();
     private final ThreadFactory threads;
     private final Consumer<Throwable> whenFailed;
-    private final ConcurrentMap<String, Long> toldFull = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, Long> lastQueueFullNanos = new ConcurrentHashMap<>();
 
     /** Calls {@code whenFailed} on the backend's thread before any listener is notified of a failure. */
     ListenerRelay(List<NodeListener> listeners, ThreadFactory threads, Consumer<Throwable> whenFailed) {
@@ -48,14 +48,14 @@ final class ListenerRelay implements NodeListener {
         var thread = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         // Start the thread now. If creating it failed on the first event, that would kill the backend's thread.
         thread.prestartCoreThread();
-        listeners.add(new Told(listener, thread, ConcurrentHashMap.newKeySet()));
+        listeners.add(new Registration(listener, thread, ConcurrentHashMap.newKeySet()));
     }
 
     void remove(NodeListener listener) {
-        for (Told told : listeners) {
-            if (told.listener().equals(listener)) {
-                listeners.remove(told);
-                told.thread().shutdown();
+        for (Registration registration : listeners) {
+            if (registration.listener().equals(listener)) {
+                listeners.remove(registration);
+                registration.thread().shutdown();
                 return;
             }
         }
@@ -63,34 +63,34 @@ final class ListenerRelay implements NodeListener {
 
     /** Events that are already queued are still delivered. */
     void close() {
-        listeners.forEach(told -> told.thread().shutdown());
+        listeners.forEach(registration -> registration.thread().shutdown());
     }
 
     /**
      * @param key identifies the event for coalescing
      */
-    private void tellOnce(String once, Consumer<NodeListener> event) {
-        for (Told told : listeners) {
-            if (told.waiting().add(once)) {
-                tell(told, listener -> {
-                    told.waiting().remove(once); // first, so that a change during the callback is reported again
+    private void dispatchCoalesced(String key, Consumer<NodeListener> event) {
+        for (Registration registration : listeners) {
+            if (registration.pending().add(key)) {
+                dispatch(registration, listener -> {
+                    registration.pending().remove(key); // first, so that a change during the callback is reported again
                     event.accept(listener);
                 });
             }
         }
     }
 
-    private void tell(Consumer<NodeListener> event) {
-        listeners.forEach(told -> tell(told, event));
+    private void dispatch(Consumer<NodeListener> event) {
+        listeners.forEach(registration -> dispatch(registration, event));
     }
 
-    private static void tell(Told told, Consumer<NodeListener> event) {
+    private static void dispatch(Registration registration, Consumer<NodeListener> event) {
         try {
-            told.thread().execute(() -> {
+            registration.thread().execute(() -> {
                 try {
-                    event.accept(told.listener());
+                    event.accept(registration.listener());
                 } catch (RuntimeException | Error e) {
-                    LOG.warn("{} threw an exception; it still gets later events", told.listener(), e);
+                    LOG.warn("{} threw an exception; it still gets later events", registration.listener(), e);
                 }
             });
         } catch (RejectedExecutionException e) {
@@ -100,45 +100,46 @@ final class ListenerRelay implements NodeListener {
 
     @Override
     public void roleChanged(Role from, Role to, long term) {
-        tell(listener -> listener.roleChanged(from, to, term));
+        dispatch(listener -> listener.roleChanged(from, to, term));
     }
 
     @Override
     public void leaderChanged(@Nullable String leaderId, long term) {
-        tell(listener -> listener.leaderChanged(leaderId, term));
+        dispatch(listener -> listener.leaderChanged(leaderId, term));
     }
 
     @Override
     public void membersChanged(List<MemberStatus> members) {
-        tell(listener -> listener.membersChanged(members));
+        dispatch(listener -> listener.membersChanged(members));
     }
 
     @Override
     public void queuesChanged() {
-        tellOnce("queues", NodeListener::queuesChanged);
+        dispatchCoalesced("queues", NodeListener::queuesChanged);
     }
 
     @Override
     public void queueFull(String queue) {
         long now = System.nanoTime();
-        Long last = toldFull.get(queue);
-        if (last == null || now - last >= SAME_QUEUE_AGAIN_NANOS) {
-            toldFull.values()
+        Long last = lastQueueFullNanos.get(queue);
+        if (last == null || now - last >= QUEUE_FULL_INTERVAL_NANOS) {
+            lastQueueFullNanos
+                    .values()
                     .removeIf(reportedAt ->
-                            now - reportedAt >= SAME_QUEUE_AGAIN_NANOS); // do not leak entries for deleted queues
-            toldFull.put(queue, now);
-            tellOnce("full " + queue, listener -> listener.queueFull(queue));
+                            now - reportedAt >= QUEUE_FULL_INTERVAL_NANOS); // do not leak entries for deleted queues
+            lastQueueFullNanos.put(queue, now);
+            dispatchCoalesced("full " + queue, listener -> listener.queueFull(queue));
         }
     }
 
     @Override
     public void diskTrouble(String what) {
-        tell(listener -> listener.diskTrouble(what));
+        dispatch(listener -> listener.diskTrouble(what));
     }
 
     @Override
     public void failed(Throwable cause) {
         whenFailed.accept(cause);
-        tell(listener -> listener.failed(cause));
+        dispatch(listener -> listener.failed(cause));
     }
 }

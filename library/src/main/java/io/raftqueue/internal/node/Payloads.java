@@ -14,20 +14,20 @@ import java.util.Objects;
 
 /** Converts users' payloads to stored messages and back, and checks the limits. */
 final class Payloads<T> {
-    private static final int LARGEST_EXTRAS = 64 << 10;
-    private static final int MOST_IN_A_BATCH = 100_000;
+    private static final int MAX_METADATA_LENGTH = 64 << 10;
+    private static final int MAX_BATCH_MESSAGES = 100_000;
 
     private final String queue;
     private final PayloadCodec<T> codec;
-    private final int largestMessage;
-    private final int largestBatch;
+    private final int maxMessageBytes;
+    private final int maxBatchBytes;
     private final Traces traces;
 
     Payloads(String queue, PayloadCodec<T> codec, NodeOptions options, Traces traces) {
         this.queue = queue;
         this.codec = codec;
-        this.largestMessage = options.maxMessageBytes();
-        this.largestBatch = options.maxBatchBytes();
+        this.maxMessageBytes = options.maxMessageBytes();
+        this.maxBatchBytes = options.maxBatchBytes();
         this.traces = traces;
     }
 
@@ -36,7 +36,7 @@ final class Payloads<T> {
     }
 
     /** Names a message in an error: by its 1-based number in a batch, or as {@code only} if the number is 0. */
-    static String which(int number, String only) {
+    static String describe(int number, String only) {
         return number == 0 ? only : "message " + number + " of the batch";
     }
 
@@ -49,9 +49,9 @@ final class Payloads<T> {
         try {
             encoded = Objects.requireNonNull(codec.encode(payload), "the codec returned null");
         } catch (Throwable e) {
-            keepInterrupt(e);
+            restoreInterrupt(e);
             throw new CodecException(
-                    which(number, "a " + payload.getClass().getName())
+                    describe(number, "a " + payload.getClass().getName())
                             + (number == 0 ? "" : ", a " + payload.getClass().getName() + ",")
                             + " cannot be encoded for queue " + queue + " by "
                             + Causes.textOf(codec, codec::toString) + ": " + Causes.textOf(e, e::getMessage)
@@ -59,10 +59,10 @@ final class Payloads<T> {
                     null,
                     e);
         }
-        if (encoded.bytes().length > largestMessage) {
+        if (encoded.bytes().length > maxMessageBytes) {
             throw new MessageTooLargeException(
-                    which(number, "the message") + " for queue " + queue + " has " + encoded.bytes().length
-                            + " bytes, more than the limit of " + largestMessage
+                    describe(number, "the message") + " for queue " + queue + " has " + encoded.bytes().length
+                            + " bytes, more than the limit of " + maxMessageBytes
                             + " (maxMessageBytes); it was not sent: send a reference, or raise the limit");
         }
         var headers = new LinkedHashMap<>(encoded.headers());
@@ -71,14 +71,14 @@ final class Payloads<T> {
         if (options.group() != null) {
             headers.put(MessageBody.GROUP, options.group());
         }
-        long extras = encoded.contentType().length();
+        long metadataLength = encoded.contentType().length();
         for (var header : headers.entrySet()) {
-            extras += header.getKey().length() + header.getValue().length();
+            metadataLength += header.getKey().length() + header.getValue().length();
         }
-        if (extras > LARGEST_EXTRAS) {
+        if (metadataLength > MAX_METADATA_LENGTH) {
             throw new MessageTooLargeException(
-                    "the headers and content type of " + which(number, "the message") + " for queue " + queue
-                            + " have " + extras + " characters, more than the limit of " + LARGEST_EXTRAS
+                    "the headers and content type of " + describe(number, "the message") + " for queue " + queue
+                            + " have " + metadataLength + " characters, more than the limit of " + MAX_METADATA_LENGTH
                             + "; it was not sent");
         }
         return new MessageBody(
@@ -86,9 +86,9 @@ final class Payloads<T> {
     }
 
     void checkBatch(int messages, long bytes) {
-        if (bytes > largestBatch || messages > MOST_IN_A_BATCH) {
+        if (bytes > maxBatchBytes || messages > MAX_BATCH_MESSAGES) {
             throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message " + messages
-                    + " on: it has up to " + MOST_IN_A_BATCH + " messages, of up to " + largestBatch
+                    + " on: it has up to " + MAX_BATCH_MESSAGES + " messages, of up to " + maxBatchBytes
                     + " bytes in total (maxBatchBytes); nothing was sent: split the batch");
         }
     }
@@ -102,7 +102,7 @@ final class Payloads<T> {
             return Objects.requireNonNull(codec.decode(message), "the codec returned null");
         } catch (Throwable e) {
             // Catch everything, because this is the only copy of a removed message.
-            keepInterrupt(e);
+            restoreInterrupt(e);
             throw new CodecException(
                     "message " + message.id() + " of queue " + queue + " (" + message.contentType() + ", "
                             + message.payload().length + " bytes) cannot be decoded by "
@@ -117,7 +117,7 @@ final class Payloads<T> {
     /**
      * Restores the interrupt flag, which the thrower cleared, because the caller does not see the InterruptedException.
      */
-    private static void keepInterrupt(Throwable failure) {
+    private static void restoreInterrupt(Throwable failure) {
         if (failure instanceof InterruptedException) {
             Thread.currentThread().interrupt();
         }

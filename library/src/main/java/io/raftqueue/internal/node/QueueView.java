@@ -5,7 +5,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.AbstractQueue;
@@ -61,12 +61,12 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the payload type
  */
 public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueue<T> {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private static final int UNKNOWN = -1;
 
     /** Up to this many messages are drained without first querying the queue size. */
-    private static final int ONE_TAKE = 100;
+    private static final int SMALL_DRAIN_SIZE = 100;
 
     private final ReplicatedQueue<T> queue;
     private final ReplicatedNode node;
@@ -116,7 +116,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
     @Override
     public boolean offer(T element, long timeout, TimeUnit unit) throws InterruptedException {
         long start = System.nanoTime();
-        long patience = Math.max(0, unit.toNanos(timeout));
+        long timeoutNanos = Math.max(0, unit.toNanos(timeout));
         Objects.requireNonNull(element, "element");
         if (Thread.interrupted()) {
             throw new InterruptedException("interrupted before " + queue + " was accessed");
@@ -128,19 +128,19 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                 bytes = queue.bytesOf(element);
             }
             // The first attempt skips the lock, because most queues have capacity.
-            if (mayBeSent(bytes) && (waited ? offerInTurn(element, bytes) : offer(element))) {
+            if (hasCapacity(bytes) && (waited ? offerUnderLock(element, bytes) : offer(element))) {
                 return true;
             }
-            long left = patience - (System.nanoTime() - start);
-            if (left <= 0) {
+            long remaining = timeoutNanos - (System.nanoTime() - start);
+            if (remaining <= 0) {
                 if (hasLeader()) {
                     return false;
                 }
                 throw new NoLeaderException("not applied: nothing could be sent to " + queue + " within "
                         + TimeText.of(unit.toMillis(timeout)) + ": "
-                        + node.backend.situationNow());
+                        + node.backend.describeState());
             }
-            LockSupport.parkNanos(this, Math.min(LOOK_NANOS, left));
+            LockSupport.parkNanos(this, Math.min(POLL_INTERVAL_NANOS, remaining));
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while " + queue + " was full, or had no leader");
             }
@@ -151,20 +151,22 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
      * Sends if there is still capacity once the sender lock is held. Even a rejected send is written to every member's
      * log, so only one blocked caller per node tries at a time, and only while the stats show free capacity.
      */
-    private boolean offerInTurn(T element, int bytes) throws InterruptedException {
-        Lock turn = node.turnOfSenders(queue.name());
-        turn.lockInterruptibly();
+    private boolean offerUnderLock(T element, int bytes) throws InterruptedException {
+        Lock lock = node.senderLock(queue.name());
+        lock.lockInterruptibly();
         try {
-            return mayBeSent(bytes) && offer(element);
+            return hasCapacity(bytes) && offer(element);
         } finally {
-            turn.unlock();
+            lock.unlock();
         }
     }
 
-    private boolean mayBeSent(int bytes) {
-        QueueFigures now = node.backend.figures(queue.name());
+    private boolean hasCapacity(int bytes) {
+        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
         return hasLeader()
-                && (now == null || (now.room() > 0 && (now.maxBytes() == 0 || bytes <= now.maxBytes() - now.bytes())));
+                && (stats == null
+                        || (stats.remainingCapacity() > 0
+                                && (stats.maxBytes() == 0 || bytes <= stats.maxBytes() - stats.bytes())));
     }
 
     private boolean hasLeader() {
@@ -199,8 +201,8 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     @Override
     public int remainingCapacity() {
-        QueueFigures figures = node.backend.figures(queue.name());
-        return figures == null ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, figures.room());
+        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
+        return stats == null ? Integer.MAX_VALUE : (int) Math.min(Integer.MAX_VALUE, stats.remainingCapacity());
     }
 
     @Override
@@ -219,12 +221,12 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
         if (target == this) {
             throw new IllegalArgumentException("a queue cannot be drained to itself");
         }
-        int most = maxElements <= ONE_TAKE ? maxElements : Math.min(maxElements, size());
+        int limit = maxElements <= SMALL_DRAIN_SIZE ? maxElements : Math.min(maxElements, size());
         int drained = 0;
-        while (drained < most) {
+        while (drained < limit) {
             List<FetchedMessage> messages;
             try {
-                messages = queue.takeNow(most - drained);
+                messages = queue.takeNow(limit - drained);
             } catch (RaftQueueException e) {
                 if (drained > 0 && e.retry() == RaftQueueException.Retry.NOT_APPLIED) {
                     return drained; // earlier batches were removed, so a "not applied" exception would be wrong
@@ -254,13 +256,13 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                 }
             }
         } finally {
-            var unused = queue.putBackNow(messages.subList(next, messages.size()));
+            var unused = queue.putBackAndWait(messages.subList(next, messages.size()));
         }
     }
 
     @Override
     public Iterator<T> iterator() {
-        Browse browse = queue.browsing(Integer.MAX_VALUE, true);
+        BrowseIterator browse = queue.browseIterator(Integer.MAX_VALUE, true);
         return new Iterator<>() {
             @Override
             public boolean hasNext() {

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Receipts {
     private static final byte VERSION = 1;
-    private static final int NAMED = 1 + 3 * Long.BYTES;
-    private static final int CODE = 9;
+    private static final int ID_BYTES = 1 + 3 * Long.BYTES;
+    private static final int MAC_BYTES = 9;
     private static final String ALGORITHM = "HmacSHA256";
 
     /** The delivery that a receipt identifies. */
-    record Named(long queueUid, Delivery delivery) {}
+    record ParsedReceipt(long queueUid, Delivery delivery) {}
 
     private final LongSupplier secret;
 
@@ -36,46 +36,48 @@ final class Receipts {
     }
 
     String write(long queueUid, Delivery delivery) {
-        ByteBuffer bytes = ByteBuffer.allocate(NAMED + CODE)
+        ByteBuffer bytes = ByteBuffer.allocate(ID_BYTES + MAC_BYTES)
                 .put(VERSION)
                 .putLong(queueUid)
                 .putLong(delivery.id())
                 .putLong(delivery.entry());
-        bytes.put(code(bytes.array()));
+        bytes.put(computeMac(bytes.array()));
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.array());
     }
 
     /**
      * @throws IllegalArgumentException if the receipt was not issued by this cluster
      */
-    Named read(String receipt) {
+    ParsedReceipt read(String receipt) {
         byte[] bytes;
         try {
             bytes = Base64.getUrlDecoder().decode(receipt);
         } catch (IllegalArgumentException e) {
             throw unknown(receipt, e);
         }
-        boolean whole = bytes.length == NAMED + CODE && bytes[0] == VERSION && secret.getAsLong() != 0;
-        if (!whole || !MessageDigest.isEqual(code(bytes), Arrays.copyOfRange(bytes, NAMED, bytes.length))) {
+        boolean wellFormed = bytes.length == ID_BYTES + MAC_BYTES && bytes[0] == VERSION && secret.getAsLong() != 0;
+        if (!wellFormed
+                || !MessageDigest.isEqual(computeMac(bytes), Arrays.copyOfRange(bytes, ID_BYTES, bytes.length))) {
             throw unknown(receipt, null);
         }
-        ByteBuffer in = ByteBuffer.wrap(bytes, 1, NAMED - 1);
-        return new Named(in.getLong(), new Delivery(in.getLong(), in.getLong()));
+        ByteBuffer in = ByteBuffer.wrap(bytes, 1, ID_BYTES - 1);
+        return new ParsedReceipt(in.getLong(), new Delivery(in.getLong(), in.getLong()));
     }
 
     private static IllegalArgumentException unknown(String receipt, @Nullable IllegalArgumentException cause) {
-        String shown = receipt.length() > 80 ? receipt.substring(0, 80) + "…" : receipt;
+        String truncated = receipt.length() > 80 ? receipt.substring(0, 80) + "…" : receipt;
         return new IllegalArgumentException(
-                "\"" + shown + "\" is not a receipt of this cluster: pass it exactly as the lease returned it", cause);
+                "\"" + truncated + "\" is not a receipt of this cluster: pass it exactly as the lease returned it",
+                cause);
     }
 
-    private byte[] code(byte[] bytes) {
+    private byte[] computeMac(byte[] bytes) {
         try {
             Mac mac = Mac.getInstance(ALGORITHM);
             mac.init(new SecretKeySpec(
                     ByteBuffer.allocate(Long.BYTES).putLong(secret.getAsLong()).array(), ALGORITHM));
-            mac.update(bytes, 0, NAMED);
-            return Arrays.copyOf(mac.doFinal(), CODE);
+            mac.update(bytes, 0, ID_BYTES);
+            return Arrays.copyOf(mac.doFinal(), MAC_BYTES);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "this JVM has no " + ALGORITHM + ", which every Java platform must have", e);

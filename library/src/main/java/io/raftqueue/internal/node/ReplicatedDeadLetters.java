@@ -7,7 +7,7 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import java.util.List;
@@ -32,9 +32,9 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     @Override
     public long size() {
-        queue.upToDate();
-        QueueFigures figures = node.backend.figures(queue.name());
-        return figures == null ? 0 : figures.deliveries().dead();
+        queue.awaitReadBarrier();
+        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
+        return stats == null ? 0 : stats.deliveries().dead();
     }
 
     @Override
@@ -44,16 +44,19 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     @Override
     public boolean requeue(long id) {
-        return id > 0 && requeued(new DeliveryCommand.Requeue(queue.name(), id, 1)) == 1;
+        return id > 0 && submitRequeue(new DeliveryCommand.Requeue(queue.name(), id, 1)) == 1;
     }
 
     @Override
     public int requeueFirst(int max) {
         int count = 0;
-        int last = DeliveryCommand.MOST_DEAD;
-        while (last == DeliveryCommand.MOST_DEAD && count < max) {
+        int last = DeliveryCommand.MAX_DEAD_LETTERS;
+        while (last == DeliveryCommand.MAX_DEAD_LETTERS && count < max) {
             int before = count;
-            last = next(before, "requeued", () -> requeued(new DeliveryCommand.Requeue(queue.name(), 0, max - before)));
+            last = nextBatch(
+                    before,
+                    "requeued",
+                    () -> submitRequeue(new DeliveryCommand.Requeue(queue.name(), 0, max - before)));
             count += last;
         }
         return count;
@@ -65,7 +68,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
      *
      * @param before the number of messages that this call has already processed
      */
-    private <N extends Number> N next(long before, String what, Supplier<N> command) {
+    private <N extends Number> N nextBatch(long before, String verb, Supplier<N> command) {
         try {
             return command.get();
         } catch (RaftQueueException e) {
@@ -73,7 +76,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
                 throw e;
             }
             throw new OutcomeUnknownException(
-                    before + " dead letters of queue " + queue.name() + " were " + what
+                    before + " dead letters of queue " + queue.name() + " were " + verb
                             + ", and there may be more: call again for the rest; the cause: "
                             + e.getMessage(),
                     e);
@@ -85,15 +88,15 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         return result instanceof Result.Purged purged ? purged.count() : 0;
     }
 
-    private int requeued(DeliveryCommand.Requeue command) {
+    private int submitRequeue(DeliveryCommand.Requeue command) {
         queue.checkOpen();
         return Calls.await(queue.submit(command)) instanceof Result.Requeued requeued ? requeued.count() : 0;
     }
 
     @Override
     public boolean delete(long id) {
-        if (id < 1 || !node.stateDecides()) {
-            queue.upToDate();
+        if (id < 1 || !node.stateMachineValidates()) {
+            queue.awaitReadBarrier();
             return id > 0 && isDead(id) && queue.delete(id);
         }
         queue.checkOpen();
@@ -103,7 +106,8 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
 
     /** Does not decode the message, because it may have been dead-lettered for being undecodable. */
     private boolean isDead(long id) {
-        List<StoredMessage> first = Calls.await(node.backend.messages(queue.name(), Inspection.stored(DEAD), id, 1))
+        List<StoredMessage> first = Calls.await(
+                        node.backend.messages(queue.name(), Inspection.toStoredStates(DEAD), id, 1))
                 .messages();
         return !first.isEmpty() && first.get(0).id() == id;
     }
@@ -112,9 +116,9 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     public long purge() {
         queue.checkOpen();
         long count = 0;
-        long last = DeliveryCommand.MOST_DEAD;
-        while (last == DeliveryCommand.MOST_DEAD) {
-            last = next(count, "deleted", this::purgeNext);
+        long last = DeliveryCommand.MAX_DEAD_LETTERS;
+        while (last == DeliveryCommand.MAX_DEAD_LETTERS) {
+            last = nextBatch(count, "deleted", this::purgeNext);
             count += last;
         }
         return count;

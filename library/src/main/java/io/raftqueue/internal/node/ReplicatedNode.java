@@ -35,7 +35,7 @@ import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.replica.ClusterMember;
@@ -71,7 +71,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicatedNode implements RaftNode, NodeInternals {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     final NodeOptions options;
     final NodeThreads threads;
@@ -81,14 +81,14 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     /** Null for a client, whose queues expose this object by {@link RaftQueue#node}. */
     private final @Nullable ClusterMember member;
 
-    private final HeapShare taken;
+    private final HeapShare fetchedHeap;
     final LocalConsumers consumers;
 
     /** Completes once the consumers are created. The backend may fail before that, on its own thread. */
     private final CompletableFuture<LocalConsumers> started = new CompletableFuture<>();
 
     final Receipts receipts;
-    final Traces traces = new Traces(this::stateDecides);
+    final Traces traces = new Traces(this::stateMachineValidates);
 
     /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
@@ -100,10 +100,10 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private final Lifecycle lifecycle = new Lifecycle();
 
     /** Striped locks that serialize callers blocked on a full queue. Each is held for one send. */
-    private final List<Lock> turnsOfSenders =
+    private final List<Lock> senderLocks =
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
-    private ReplicatedNode(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long memoryForTaken) {
+    private ReplicatedNode(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
         this.options = options;
         this.threads = new NodeThreads(options.id());
         this.relay = new ListenerRelay(options.listeners(), threads.named("listeners"), this::failed);
@@ -117,14 +117,14 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         this.member = backend instanceof ClusterMember local ? local : null;
         this.receipts = new Receipts(backend::secret);
 
-        this.taken = HeapBudget.ofThisProcess().share();
+        this.fetchedHeap = HeapBudget.ofThisProcess().share();
         this.consumers = new LocalConsumers(
                 backend,
                 threads.timer,
                 threads.readers(),
                 System::nanoTime,
                 options.maxMessageBytes(),
-                new FetchedBytes(memoryForTaken, taken));
+                new FetchedBytes(maxFetchedBytes, fetchedHeap));
         Executor readers = threads.readers();
         this.workers = new Workers(backend.id(), threads.timer, readers, threads, this::close);
         started.complete(consumers);
@@ -135,17 +135,17 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      *
      * @param opener creates the backend
      */
-    public static ReplicatedNode over(NodeOptions options, Function<NodeOptions, QueueBackend> opener) {
-        return start(options, opener, memoryForTaken());
+    public static ReplicatedNode withBackend(NodeOptions options, Function<NodeOptions, QueueBackend> opener) {
+        return start(options, opener, defaultMaxFetchedBytes());
     }
 
-    private static long memoryForTaken() {
+    private static long defaultMaxFetchedBytes() {
         return MemoryLimits.ofThisProcess().fetchedMessages();
     }
 
     /** Starts a node with these options. */
     public static ReplicatedNode start(NodeOptions options) {
-        return start(options, Replica::start, memoryForTaken());
+        return start(options, Replica::start, defaultMaxFetchedBytes());
     }
 
     /**
@@ -153,8 +153,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      *
      * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
      */
-    static ReplicatedNode start(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long memoryForTaken) {
-        return new ReplicatedNode(options, opener, memoryForTaken);
+    static ReplicatedNode start(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
+        return new ReplicatedNode(options, opener, maxFetchedBytes);
     }
 
     /** Returns a queue handle that closes {@code node} when it is closed. */
@@ -164,7 +164,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     /** Enables trace propagation. Must be called before any queue or worker is created. */
     public void tracing(Tracing tracing) {
-        traces.carry(tracing);
+        traces.enable(tracing);
     }
 
     /** Runs {@code action} at the beginning of {@link #close()}. */
@@ -184,7 +184,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public <T> RaftQueue<T> withInlineCallbacks(RaftQueue<T> queue) {
-        return ((ReplicatedQueue<T>) queue).withQuickCallbacks();
+        return ((ReplicatedQueue<T>) queue).withInlineCallbacks();
     }
 
     @Override
@@ -211,12 +211,12 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         Name.checked("queue name", name);
         Objects.requireNonNull(codec, "codec");
         var payloads = new Payloads<>(name, codec, options, traces);
-        return new ReplicatedQueue<>(this, name, payloads, options.deadline(), new Handle(name, this, afterClose));
+        return new ReplicatedQueue<>(this, name, payloads, options.deadline(), new HandleState(name, this, afterClose));
     }
 
     @Override
     public List<QueueStats> queues() {
-        return backend.allFigures().stream()
+        return backend.allQueueStats().stream()
                 .map(this::stats)
                 .sorted(Comparator.comparing(QueueStats::name))
                 .toList();
@@ -224,32 +224,32 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public @Nullable QueueStats queueStats(String name) {
-        QueueFigures figures = backend.figures(name);
-        return figures == null ? null : stats(figures);
+        ReplicatedQueueStats stats = backend.queueStats(name);
+        return stats == null ? null : stats(stats);
     }
 
-    private QueueStats stats(QueueFigures figures) {
-        long age = figures.depth() == 0 ? 0 : Math.max(0, System.currentTimeMillis() - figures.headSentAtMillis());
+    private QueueStats stats(ReplicatedQueueStats stats) {
+        long age = stats.depth() == 0 ? 0 : Math.max(0, System.currentTimeMillis() - stats.headSentAtMillis());
         return new QueueStats(
-                figures.name(),
-                figures.depth(),
-                figures.deliveries().blocked(),
-                figures.deliveries().leased(),
-                figures.deliveries().delayed(),
-                figures.deliveries().dead(),
-                figures.bytes(),
-                consumers.inFlight(figures.name()),
+                stats.name(),
+                stats.depth(),
+                stats.deliveries().blocked(),
+                stats.deliveries().leased(),
+                stats.deliveries().delayed(),
+                stats.deliveries().dead(),
+                stats.bytes(),
+                consumers.inFlight(stats.name()),
                 age,
-                figures.sent(),
-                figures.taken(),
-                figures.deliveries().acked(),
-                figures.deliveries().redelivered(),
-                figures.deliveries().setAside(),
-                figures.deliveries().expired(),
-                figures.purged(),
-                figures.putBack(),
-                figures.refused(),
-                QueueSetting.settings(figures.settings()::get));
+                stats.sent(),
+                stats.taken(),
+                stats.deliveries().acked(),
+                stats.deliveries().redelivered(),
+                stats.deliveries().deadLettered(),
+                stats.deliveries().expired(),
+                stats.purged(),
+                stats.putBack(),
+                stats.refused(),
+                QueueSetting.settings(stats.settings()::get));
     }
 
     @Override
@@ -260,7 +260,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     @Override
     public CompletableFuture<Void> configureQueue(String name, UnaryOperator<QueueSettings> change, Duration deadline) {
         Name.checked("queue name", name);
-        return offEngine(configure(name, change, Calls.nanos(deadline)));
+        return onCallbackThread(configure(name, change, Calls.nanos(deadline)));
     }
 
     /** Applies the settings that {@code change} modifies to the whole cluster. */
@@ -275,7 +275,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public CompletableFuture<Boolean> deleteQueue(String name, Duration deadline) {
-        return offEngine(backend.submit(new Command.DeleteQueue(name), deadline(deadline))
+        return onCallbackThread(backend.submit(new Command.DeleteQueue(name), deadline(deadline))
                 .thenApply(result -> result instanceof Result.Deleted deleted && deleted.existed()));
     }
 
@@ -320,26 +320,26 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      * Sends one join request for this node to the member at this Raft address; {@link #status} shows the outcome. With
      * TLS no token is needed, because the name in the node's certificate authenticates it.
      */
-    public void askToJoin(String raftAddress) {
-        member().askToJoin(raftAddress);
+    public void requestJoin(String raftAddress) {
+        member().requestJoin(raftAddress);
     }
 
     @Override
     public CompletableFuture<JoinOutcome> join(String id, String raftAddress, Duration deadline) {
-        return offEngine(member().join(id, raftAddress, deadline(deadline)));
+        return onCallbackThread(member().join(id, raftAddress, deadline(deadline)));
     }
 
     @Override
     public CompletableFuture<Void> remove(String id, boolean force, Duration deadline) {
-        return offEngine(member().remove(id, force, deadline(deadline)));
+        return onCallbackThread(member().remove(id, force, deadline(deadline)));
     }
 
     @Override
     public CompletableFuture<Void> lead(String id, Duration deadline) {
         checkRunning();
         CompletableFuture<Void> done = new LeadershipTransfer(
-                        this::status, to -> member().handOver(to), threads.timer, id, deadline(deadline))
-                .begin();
+                        this::status, to -> member().transferLeadership(to), threads.timer, id, deadline(deadline))
+                .start();
         Runnable end = () -> done.completeExceptionally(
                 new OutcomeUnknownException("node " + id() + " is closing, and transfers leadership to any member"));
         whenClosed.add(end);
@@ -347,12 +347,12 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         if (lifecycle.isClosing()) {
             end.run();
         }
-        return offEngine(done);
+        return onCallbackThread(done);
     }
 
     @Override
     public CompletableFuture<Void> snapshot() {
-        return offEngine(member().snapshot());
+        return onCallbackThread(member().snapshot());
     }
 
     /** Catches up before taking the snapshot, because a lagging node would back up stale data. */
@@ -385,11 +385,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             }
             if (System.nanoTime() - deadline >= 0) {
                 String reasons = status.ready() ? "no leader confirmed it" : String.join("; ", status.notReady());
-                String message = "not ready: " + reasons + ": " + backend.situationNow() + ", after "
-                        + TimeText.about(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+                String message = "not ready: " + reasons + ": " + backend.describeState() + ", after "
+                        + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
                 throw failure == null ? new NoLeaderException(message) : new NoLeaderException(message, failure);
             }
-            TimeUnit.NANOSECONDS.sleep(LOOK_AGAIN_NANOS);
+            TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
         }
     }
 
@@ -423,7 +423,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         close(false);
     }
 
-    private void close(boolean inGoodOrder) {
+    private void close(boolean graceful) {
         if (!lifecycle.beginClose()) {
             if (!workers.isHandlerThread()) { // the first close waits for handlers
                 lifecycle.awaitClosed();
@@ -431,26 +431,26 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             return;
         }
 
-        Supplier<RuntimeException> why = this::closedException;
+        Supplier<RuntimeException> exception = this::closedException;
         try {
-            if (inGoodOrder) {
+            if (graceful) {
                 workers.closeAll();
             }
-            lifecycle.stop(why);
+            lifecycle.stop(exception);
             whenClosed.forEach(Runnable::run);
-            consumers.end(why);
+            consumers.stop(exception);
 
-            if (inGoodOrder) {
-                consumers.finish(why);
+            if (graceful) {
+                consumers.finish(exception);
                 backend.close();
             } else {
                 backend.crash();
             }
         } finally {
-            consumers.abandon(why);
+            consumers.abandon(exception);
             relay.close();
             threads.close();
-            taken.close();
+            fetchedHeap.close();
             lifecycle.finishClose();
         }
     }
@@ -460,13 +460,13 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     private void failed(Throwable cause) {
-        Supplier<RuntimeException> why = () -> new NodeFailedException(
+        Supplier<RuntimeException> exception = () -> new NodeFailedException(
                 "node " + options.id() + " stopped after a fatal error: " + cause + "; close it, and check its log",
                 cause);
-        lifecycle.stop(why);
+        lifecycle.stop(exception);
         var unused = started.thenAccept(callers -> {
-            callers.end(why);
-            callers.abandon(why);
+            callers.stop(exception);
+            callers.abandon(exception);
         });
     }
 
@@ -476,7 +476,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /** Starts a worker that stops when its handle is closed. */
-    <T> Worker subscribe(Handle handle, WorkSource<T> source, WorkerOptions options, Work<T> work) {
+    <T> Worker subscribe(HandleState handle, WorkSource<T> source, WorkerOptions options, Work<T> work) {
         return workers.start(
                 source,
                 options,
@@ -485,82 +485,82 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 () -> lifecycle.isClosing() ? this::closedException : handle.closing());
     }
 
-    Lock turnOfSenders(String queue) {
-        return turnsOfSenders.get(Math.floorMod(queue.hashCode(), turnsOfSenders.size()));
+    Lock senderLock(String queue) {
+        return senderLocks.get(Math.floorMod(queue.hashCode(), senderLocks.size()));
     }
 
     long depth(String queue) {
-        QueueFigures figures = backend.figures(queue);
-        return figures == null ? 0 : figures.depth();
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        return stats == null ? 0 : stats.depth();
     }
 
     QueueSettings settings(String queue) {
         return QueueSetting.settings(settingValues(queue)::get);
     }
 
-    QueueFigures.Settings settingValues(String queue) {
-        QueueFigures figures = backend.figures(queue);
-        return figures == null ? QueueFigures.Settings.INITIAL : figures.settings();
+    ReplicatedQueueStats.Settings settingValues(String queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        return stats == null ? ReplicatedQueueStats.Settings.INITIAL : stats.settings();
     }
 
     /**
      * Returns whether the state machine validates settings, sends and deletions itself. While a member runs an older
      * release, this node validates before submitting, which can race with other commands.
      */
-    boolean stateDecides() {
-        return backend.formatLevel() >= CommandCodec.THIRD_LEVEL;
+    boolean stateMachineValidates() {
+        return backend.formatLevel() >= CommandCodec.LEVEL_6;
     }
 
     /**
      * @param number see {@link Payloads#describe}
      */
-    IllegalArgumentException expiresFirst(String queue, int number) {
-        QueueSettings usual = settings(queue);
+    IllegalArgumentException expiresBeforeDelivery(String queue, int number) {
+        QueueSettings defaults = settings(queue);
         return new IllegalArgumentException("nothing was sent to queue " + queue
-                + ": " + Payloads.which(number, "a message")
+                + ": " + Payloads.describe(number, "a message")
                 + " would expire after its time to live, before it can be received after its delay; both"
-                + " count from the send, and are the queue's (" + TimeText.of(usual.timeToLive()) + " and "
-                + TimeText.of(usual.delay())
+                + " count from the send, and are the queue's (" + TimeText.of(defaults.timeToLive()) + " and "
+                + TimeText.of(defaults.delay())
                 + ") unless the send sets them: use a longer time to live or a shorter delay");
     }
 
     /** Returns the exception for a command that the state machine rejected. */
-    RaftQueueException refusal(String queue, Result result) {
+    RaftQueueException rejection(String queue, Result result) {
         if (!(result instanceof Result.Refused refused)) {
             throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
         }
         int number = refused.at() + 1;
         return switch (refused.why()) {
-            case QUEUE_FULL -> full(queue);
+            case QUEUE_FULL -> queueFull(queue);
             case TOO_MANY_QUEUES ->
                 new QueueFullException("queue " + queue + " was not created: there are "
-                        + backend.allFigures().size() + " queues, which is the maximum; delete one");
+                        + backend.allQueueStats().size() + " queues, which is the maximum; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
-                        + ": " + (number == 0 ? "its key" : "the key of " + Payloads.which(number, ""))
+                        + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))
                         + " belongs to a message with different content, sent within the deduplication " + "window of "
                         + TimeText.of(settings(queue).deduplicationWindow()));
             case TOO_MANY_KEYS ->
                 new OverloadedException("not applied: nothing was sent to queue " + queue
                         + ": the limit on idempotency keys is reached; send without a key, or retry when "
                         + "older keys have expired");
-            case EXPIRES_FIRST -> throw expiresFirst(queue, number);
+            case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
             case NO_SUCH_QUEUE, LEASED, NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new IllegalStateException(
                         "the caller must handle " + refused.why() + " of queue " + queue + " itself");
         };
     }
 
-    private QueueFullException full(String queue) {
-        QueueFigures figures = backend.figures(queue);
+    private QueueFullException queueFull(String queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue);
         relay.queueFull(queue);
         return new QueueFullException("queue " + queue + " is full: "
-                + (figures == null ? "it was deleted since" : figures.load())
-                + "; nothing was stored: consume or purge messages, or raise the limit. " + backend.situationNow());
+                + (stats == null ? "it was deleted since" : stats.describeUsage())
+                + "; nothing was stored: consume or purge messages, or raise the limit. " + backend.describeState());
     }
 
-    private <V extends @Nullable Object> CompletableFuture<V> offEngine(CompletableFuture<V> inner) {
-        return Calls.offEngine(inner, threads);
+    private <V extends @Nullable Object> CompletableFuture<V> onCallbackThread(CompletableFuture<V> inner) {
+        return Calls.completeOn(inner, threads);
     }
 
     private static long deadline(Duration timeout) {

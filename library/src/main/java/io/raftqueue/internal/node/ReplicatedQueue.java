@@ -23,8 +23,8 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.node.fetch.Asking;
 import io.raftqueue.internal.node.fetch.Caller;
+import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.queue.ClientCommand;
@@ -74,9 +74,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     private final String name;
     private final Payloads<T> payloads;
     private final long timeoutNanos;
-    private final Handle handle;
+    private final HandleState handle;
     /** Completes the futures of sends. */
-    private final Executor answers;
+    private final Executor completionExecutor;
 
     final Leases<T> leases;
     final LimitedWarnings undecodable = new LimitedWarnings(1, LOG::warn);
@@ -84,7 +84,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** Tags this handle's commands with the client's session and request number, if it supplied them. */
     private final Supplier<UnaryOperator<Command>> numbering;
 
-    ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, Handle handle) {
+    ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, HandleState handle) {
         this(node, name, payloads, timeout, handle, node.threads, UnaryOperator::identity);
     }
 
@@ -93,8 +93,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             String name,
             Payloads<T> payloads,
             Duration timeout,
-            Handle handle,
-            Executor answers,
+            HandleState handle,
+            Executor completionExecutor,
             Supplier<UnaryOperator<Command>> numbering) {
         this.numbering = numbering;
         this.node = node;
@@ -102,7 +102,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         this.payloads = payloads;
         this.timeoutNanos = timeout.toNanos();
         this.handle = handle;
-        this.answers = answers;
+        this.completionExecutor = completionExecutor;
         this.leases = new Leases<>(this, node);
     }
 
@@ -147,12 +147,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     /** Reports a rejection before submission through the future as well. */
-    private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> answer) {
+    private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> response) {
         return async(() -> {
             CompletableFuture<Result> result = call.get();
             // A failure callback may log, and therefore block.
-            Executor where = task -> (result.isCompletedExceptionally() ? node.threads : answers).execute(task);
-            return Calls.offEngine(result, answer, where);
+            Executor where =
+                    task -> (result.isCompletedExceptionally() ? node.threads : completionExecutor).execute(task);
+            return Calls.completeOn(result, response, where);
         });
     }
 
@@ -177,17 +178,18 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                         : new SendingCommand.SendEach(name, List.of(sending(body, options))));
     }
 
-    private SendingCommand.Sending sending(MessageBody body, SendOptions options) {
+    private SendingCommand.OutgoingMessage sending(MessageBody body, SendOptions options) {
         return sending(body, options, 0);
     }
 
-    private SendingCommand.Sending sending(MessageBody body, SendOptions options, int number) {
+    private SendingCommand.OutgoingMessage sending(MessageBody body, SendOptions options, int number) {
         long delay = options.delay() == null ? -1 : QueueSetting.millis(options.delay());
         long timeToLive = options.timeToLive() == null ? -1 : QueueSetting.millis(options.timeToLive());
-        if (!node.stateDecides() && node.settingValues(name).expiresFirst(options.group() != null, delay, timeToLive)) {
-            throw node.expiresFirst(name, number);
+        if (!node.stateMachineValidates()
+                && node.settingValues(name).expiresBeforeDelivery(options.group() != null, delay, timeToLive)) {
+            throw node.expiresBeforeDelivery(name, number);
         }
-        return new SendingCommand.Sending(body, delay, timeToLive);
+        return new SendingCommand.OutgoingMessage(body, delay, timeToLive);
     }
 
     /** Returns the ids of the sent messages. */
@@ -199,27 +201,27 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         } else if (result instanceof Result.SentEach sent) {
             return sent.ids();
         }
-        throw node.refusal(name, result);
+        throw node.rejection(name, result);
     }
 
     @Override
-    public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
-        return ids(Calls.await(submitSendAll(payloads, each)));
+    public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
+        return ids(Calls.await(submitSendAll(payloads, optionsFor)));
     }
 
     @Override
     public CompletableFuture<List<Long>> sendAllAsync(
-            Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
-        return async(() -> submitSendAll(payloads, each), this::ids);
+            Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
+        return async(() -> submitSendAll(payloads, optionsFor), this::ids);
     }
 
     private CompletableFuture<Result> submitSendAll(
-            Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
+            Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
         handle.checkOpen();
         var all = new EncodedMessages.Collector();
         long bytes = 0;
         for (T payload : payloads) {
-            SendOptions options = each.apply(payload);
+            SendOptions options = optionsFor.apply(payload);
             int number = all.size() + 1;
             MessageBody body = this.payloads.encode(payload, options, number);
             bytes += body.payload().length;
@@ -228,16 +230,16 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         }
         return all.size() == 0
                 ? CompletableFuture.completedFuture(new Result.SentEach(List.of()))
-                : submit(all.to(name));
+                : submit(all.toCommand(name));
     }
 
     /** Encodes a message for this queue that is sent atomically with an ack. */
-    SendingCommand.To to(T payload, SendOptions options) {
+    SendingCommand.TargetedSend to(T payload, SendOptions options) {
         if (options.key() != null) {
             throw new IllegalArgumentException(
                     "a message sent with an ack has no key: the ack is applied only once, and so are its " + "sends");
         }
-        return new SendingCommand.To(name, sending(payloads.encode(payload, options), options));
+        return new SendingCommand.TargetedSend(name, sending(payloads.encode(payload, options), options));
     }
 
     @Override
@@ -249,34 +251,34 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     CompletableFuture<Result> submit(Command command) {
-        return submit(command, nextPlace());
+        return submit(command, nextPosition());
     }
 
     /**
      * Allocates the next position in a numbered request. The state machine applies only the first command submitted
      * with a given position.
      */
-    UnaryOperator<Command> nextPlace() {
+    UnaryOperator<Command> nextPosition() {
         return numbering.get();
     }
 
-    CompletableFuture<Result> submit(Command command, UnaryOperator<Command> place) {
-        Command numbered = place.apply(command);
-        CompletableFuture<Result> answer = node.backend.submit(numbered, deadline());
-        return numbered == command ? answer : answer.thenApply(this::ofRequest);
+    CompletableFuture<Result> submit(Command command, UnaryOperator<Command> position) {
+        Command numbered = position.apply(command);
+        CompletableFuture<Result> response = node.backend.submit(numbered, deadline());
+        return numbered == command ? response : response.thenApply(this::checkNumberedResult);
     }
 
     /**
      * Returns the result of a numbered command, or throws for rejections that its client must be able to distinguish.
      */
-    private Result ofRequest(Result result) {
+    private Result checkNumberedResult(Result result) {
         if (!(result instanceof Result.Refused refused)) {
             return result;
         }
         return switch (refused.why()) {
             case NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new RefusedRequest(
-                        RefusedRequest.Why.SESSION_OVER,
+                        RefusedRequest.Reason.SESSION_OVER,
                         (refused.why() == Result.Refusal.NO_SUCH_SESSION
                                         ? "the session did not start with number 1, or has expired"
                                         : "the session has moved on, or the result for this number is no "
@@ -284,14 +286,14 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                                 + ": nothing was done now, but an earlier attempt may have been applied; "
                                 + "start a new session with number 1");
             case NO_SUCH_QUEUE ->
-                throw new RefusedRequest(RefusedRequest.Why.NO_SUCH_QUEUE, "there is no queue " + name);
+                throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + name);
             case LEASED ->
                 throw new RefusedRequest(
-                        RefusedRequest.Why.LEASED, "the message is leased: delete it after the lease has expired");
+                        RefusedRequest.Reason.LEASED, "the message is leased: delete it after the lease has expired");
             // Not "overloaded", which would make the client retry the same number and get the same cached result.
             case TOO_MANY_KEYS ->
                 throw new QueueFullException(
-                        String.valueOf(node.refusal(name, refused).getMessage()));
+                        String.valueOf(node.rejection(name, refused).getMessage()));
             default -> result;
         };
     }
@@ -307,46 +309,50 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public @Nullable T poll(Duration wait) throws InterruptedException {
-        return payload(get(Asking.TAKE, 1, Calls.nanos(wait)));
+        return payload(fetch(FetchMode.TAKE, 1, Calls.nanos(wait)));
     }
 
     @Override
     public T take() throws InterruptedException {
-        T payload = payload(get(Asking.TAKE, 1, FOREVER));
+        T payload = payload(fetch(FetchMode.TAKE, 1, FOREVER));
         return Objects.requireNonNull(payload, "a take must return a message or fail");
     }
 
     @Override
     public List<Message<T>> poll(int max, Duration wait) throws InterruptedException {
-        return new TakenBatch<>(this, get(Asking.TAKE, atLeastOne(max), Calls.nanos(wait))).messages();
+        return new TakenBatch<>(this, fetch(FetchMode.TAKE, atLeastOne(max), Calls.nanos(wait))).messages();
     }
 
     @Override
     public CompletableFuture<@Nullable T> pollAsync() {
-        return ask(Asking.TAKE, 1, 0, node.threads, this::payload);
+        return fetchAsync(FetchMode.TAKE, 1, 0, node.threads, this::payload);
     }
 
     @Override
     public CompletableFuture<@Nullable T> pollAsync(Duration wait) {
-        return ask(Asking.TAKE, 1, Calls.nanos(wait), node.threads, this::payload);
+        return fetchAsync(FetchMode.TAKE, 1, Calls.nanos(wait), node.threads, this::payload);
     }
 
     @Override
     public CompletableFuture<TakenMessages<T>> pollAsync(int max, Duration wait) {
-        return ask(
-                Asking.TAKE, atLeastOne(max), Calls.nanos(wait), node.threads, taken -> new TakenBatch<>(this, taken));
+        return fetchAsync(
+                FetchMode.TAKE,
+                atLeastOne(max),
+                Calls.nanos(wait),
+                node.threads,
+                taken -> new TakenBatch<>(this, taken));
     }
 
     /** Takes up to {@code max} messages without waiting. */
     List<FetchedMessage> takeNow(int max) {
-        return Calls.await(ask(Asking.TAKE, max, 0, Runnable::run, messages -> messages));
+        return Calls.await(fetchAsync(FetchMode.TAKE, max, 0, Runnable::run, messages -> messages));
     }
 
-    private List<FetchedMessage> get(Asking how, int max, long waitNanos) throws InterruptedException {
+    private List<FetchedMessage> fetch(FetchMode mode, int max, long waitNanos) throws InterruptedException {
         if (Thread.interrupted()) { // avoids removing a message only to return it
             throw new InterruptedException("interrupted before queue " + name + " was accessed");
         }
-        Caller<List<FetchedMessage>> caller = ask(how, max, waitNanos, Runnable::run, messages -> messages);
+        Caller<List<FetchedMessage>> caller = fetchAsync(mode, max, waitNanos, Runnable::run, messages -> messages);
         try {
             return Calls.awaitInterruptibly(caller);
         } catch (InterruptedException e) {
@@ -358,10 +364,14 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         }
     }
 
-    private <R extends @Nullable Object> Caller<R> ask(
-            Asking how, int max, long waitNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
-        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, answers, answer);
-        node.consumers.enter(name, how, caller, waitNanos);
+    private <R extends @Nullable Object> Caller<R> fetchAsync(
+            FetchMode mode,
+            int max,
+            long waitNanos,
+            Executor completionExecutor,
+            Function<List<FetchedMessage>, R> response) {
+        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, completionExecutor, response);
+        node.consumers.enter(name, mode, caller, waitNanos);
         return caller;
     }
 
@@ -385,8 +395,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** Returns unused messages of one take to the queue. The future completes when they are back. */
     CompletableFuture<Void> putBack(List<FetchedMessage> taken) {
         var done = new CompletableFuture<Void>();
-        node.consumers.putBack(taken, back -> {
-            if (back) {
+        node.consumers.putBack(taken, returned -> {
+            if (returned) {
                 done.complete(null);
             } else {
                 done.completeExceptionally(
@@ -399,17 +409,17 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public Delivery<T> lease() throws InterruptedException {
-        return leases.deliveries(get(Asking.LEASE, 1, FOREVER)).all().get(0);
+        return leases.deliveries(fetch(FetchMode.LEASE, 1, FOREVER)).all().get(0);
     }
 
     @Override
     public @Nullable Delivery<T> lease(Duration wait) throws InterruptedException {
-        return delivery(get(Asking.LEASE, 1, Calls.nanos(wait)));
+        return delivery(fetch(FetchMode.LEASE, 1, Calls.nanos(wait)));
     }
 
     @Override
     public CompletableFuture<@Nullable Delivery<T>> leaseAsync(Duration wait) {
-        return ask(Asking.LEASE, 1, Calls.nanos(wait), node.threads, this::delivery);
+        return fetchAsync(FetchMode.LEASE, 1, Calls.nanos(wait), node.threads, this::delivery);
     }
 
     /** Returns the single leased message, or null if there was none. */
@@ -419,29 +429,29 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public Deliveries<T> lease(int max, Duration wait) throws InterruptedException {
-        return leases.deliveries(get(Asking.LEASE, atLeastOne(max), Calls.nanos(wait)));
+        return leases.deliveries(fetch(FetchMode.LEASE, atLeastOne(max), Calls.nanos(wait)));
     }
 
     @Override
     public CompletableFuture<Deliveries<T>> leaseAsync(int max, Duration wait) {
-        return ask(Asking.LEASE, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
+        return fetchAsync(FetchMode.LEASE, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
     @Override
     public CompletableFuture<Deliveries<T>> leaseAsync(int max, Duration wait, Duration lease) {
-        Asking how = Asking.lease(lease);
-        return ask(how, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
+        FetchMode mode = FetchMode.lease(lease);
+        return fetchAsync(mode, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
-    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, Executor answers) {
-        return ask(Asking.LEASE, max, waitNanos, answers, leases::deliveries);
+    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, Executor completionExecutor) {
+        return fetchAsync(FetchMode.LEASE, max, waitNanos, completionExecutor, leases::deliveries);
     }
 
     @Override
-    public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement how) {
+    public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement mode) {
         return async(() -> {
             handle.checkOpen();
-            return leases.settle(receipts, how);
+            return leases.settle(receipts, mode);
         });
     }
 
@@ -478,7 +488,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         if (limit < 0) {
             throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
         }
-        upToDate();
+        awaitReadBarrier();
         return new Inspection<>(this, node.backend).messages(states, fromId, limit);
     }
 
@@ -490,14 +500,14 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public @Nullable Message<T> peek() {
-        Browse head = browsing(1, true);
+        BrowseIterator head = browseIterator(1, true);
         return head.hasNext() ? decoded(head.next()) : null;
     }
 
     @Override
     public List<Message<T>> browse(int limit) {
-        var messages = new Decoded<Message<T>>(undecodable);
-        browsing(limit, false).forEachRemaining(message -> messages.add(() -> decoded(message)));
+        var messages = new DecodedResults<Message<T>>(undecodable);
+        browseIterator(limit, false).forEachRemaining(message -> messages.add(() -> decoded(message)));
         return messages.all();
     }
 
@@ -522,12 +532,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
      *
      * @param pollable whether to skip messages that a poll would not return now
      */
-    Browse browsing(int limit, boolean pollable) {
+    BrowseIterator browseIterator(int limit, boolean pollable) {
         if (limit < 0) {
             throw new IllegalArgumentException("limit is " + limit + ": it must be 0 or more");
         }
-        upToDate();
-        return new Browse(node.backend, name, limit, pollable);
+        awaitReadBarrier();
+        return new BrowseIterator(node.backend, name, limit, pollable);
     }
 
     /** Throws the exception that a call would get if this handle or its node is closed. */
@@ -543,20 +553,20 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public long size() {
-        upToDate();
+        awaitReadBarrier();
         return node.depth(name);
     }
 
     /** Returns the number of messages that consecutive polls could return, by a linearizable read. */
     long pollable() {
-        upToDate();
-        return Asking.ready(Asking.TAKE, node.backend.figures(name));
+        awaitReadBarrier();
+        return FetchMode.ready(FetchMode.TAKE, node.backend.queueStats(name));
     }
 
     /** Like {@link #putBack}, but waits up to the call timeout, so that a subsequent size includes the messages. */
-    CompletableFuture<Void> putBackNow(List<FetchedMessage> taken) {
-        CompletableFuture<Void> back = putBack(taken);
-        CompletableFuture<Void> wait = back.copy();
+    CompletableFuture<Void> putBackAndWait(List<FetchedMessage> taken) {
+        CompletableFuture<Void> returned = putBack(taken);
+        CompletableFuture<Void> wait = returned.copy();
         Future<?> end = node.threads.timer.schedule(() -> wait.cancel(false), timeoutNanos, TimeUnit.NANOSECONDS);
         try {
             wait.join();
@@ -565,11 +575,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         } finally {
             end.cancel(false);
         }
-        return back;
+        return returned;
     }
 
     /** Waits until this replica has applied everything that was acknowledged before this call. */
-    void upToDate() {
+    void awaitReadBarrier() {
         handle.checkOpen();
         Calls.await(node.backend.readBarrier(name, deadline()));
     }
@@ -592,20 +602,21 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException(
                     "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }
-        return new ReplicatedQueue<>(node, name, payloads, deadline, handle, answers, numbering);
+        return new ReplicatedQueue<>(node, name, payloads, deadline, handle, completionExecutor, numbering);
     }
 
-    RaftQueue<T> withQuickCallbacks() {
+    RaftQueue<T> withInlineCallbacks() {
         return new ReplicatedQueue<>(
                 node, name, payloads, Duration.ofNanos(timeoutNanos), handle, Runnable::run, numbering);
     }
 
     RaftQueue<T> numbered(long session, long request) {
-        var places = new AtomicInteger();
-        return new ReplicatedQueue<>(node, name, payloads, Duration.ofNanos(timeoutNanos), handle, answers, () -> {
-            int place = places.getAndIncrement();
-            return command -> new ClientCommand(session, request, place, command);
-        });
+        var positions = new AtomicInteger();
+        return new ReplicatedQueue<>(
+                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, completionExecutor, () -> {
+                    int position = positions.getAndIncrement();
+                    return command -> new ClientCommand(session, request, position, command);
+                });
     }
 
     @Override

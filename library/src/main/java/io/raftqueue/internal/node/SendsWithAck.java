@@ -11,23 +11,23 @@ import java.util.List;
 /** Collects the messages that are sent with an ack. */
 final class SendsWithAck implements Sends {
     /** The limit for all payloads together. */
-    static final long MOST_BYTES = 16 << 20;
+    static final long MAX_BYTES = 16 << 20;
 
     private final ReplicatedNode node;
 
     @GuardedBy("this")
-    private final List<SendingCommand.To> all = new ArrayList<>();
+    private final List<SendingCommand.TargetedSend> all = new ArrayList<>();
 
     @GuardedBy("this")
-    private boolean over;
+    private boolean finished;
 
     SendsWithAck(ReplicatedNode node) {
         this.node = node;
     }
 
     /** Stops accepting messages, and returns those collected. */
-    synchronized List<SendingCommand.To> all() {
-        over = true;
+    synchronized List<SendingCommand.TargetedSend> all() {
+        finished = true;
         return List.copyOf(all);
     }
 
@@ -42,9 +42,9 @@ final class SendsWithAck implements Sends {
             throw new IllegalArgumentException(to + " is not a queue of " + node
                     + ": messages sent with an ack must go through the node that leased the message");
         }
-        SendingCommand.To message = queue.to(payload, options);
+        SendingCommand.TargetedSend message = queue.to(payload, options);
         synchronized (this) {
-            if (over) {
+            if (finished) {
                 throw new IllegalStateException("not sent to " + to
                         + ": the callback that collects the ack's sends has returned; add all messages before it "
                         + "returns");

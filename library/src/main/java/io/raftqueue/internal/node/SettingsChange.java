@@ -31,40 +31,42 @@ final class SettingsChange {
     CompletableFuture<Void> submit() {
         return node.backend
                 .readBarrier(queue, deadline)
-                .thenComposeAsync(upToDate -> propose(), this::onItsOwnThread)
+                .thenComposeAsync(upToDate -> propose(), this::runOnNewThread)
                 .thenApply(result -> {
                     if (result instanceof Result.Configured) {
                         return null;
                     } else if (result instanceof Result.Refused refused
                             && refused.why() == Result.Refusal.EXPIRES_FIRST) {
-                        throw expiresFirst(); // caused by a concurrent change
+                        throw expiresBeforeDelivery(); // caused by a concurrent change
                     }
-                    throw node.refusal(queue, result);
+                    throw node.rejection(queue, result);
                 });
     }
 
-    private IllegalArgumentException expiresFirst() {
+    private IllegalArgumentException expiresBeforeDelivery() {
         return new IllegalArgumentException("nothing was changed: a new message of queue " + queue
                 + " would expire before it can be received; its delay must be shorter than its time to live");
     }
 
-    private void onItsOwnThread(Runnable task) {
+    private void runOnNewThread(Runnable task) {
         node.threads.named("settings").newThread(task).start();
     }
 
     private CompletableFuture<Result> propose() {
-        QueueSettings now = node.settings(queue);
-        QueueSettings then = change.apply(now);
-        Map<Setting, Long> changed = QueueSetting.values(then);
-        changed.entrySet().removeAll(QueueSetting.values(now).entrySet());
-        boolean expiresFirst = !then.timeToLive().isZero() && then.delay().compareTo(then.timeToLive()) >= 0;
-        if (expiresFirst && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
-            throw expiresFirst();
+        QueueSettings current = node.settings(queue);
+        QueueSettings updated = change.apply(current);
+        Map<Setting, Long> changed = QueueSetting.values(updated);
+        changed.entrySet().removeAll(QueueSetting.values(current).entrySet());
+        boolean expiresBeforeDelivery =
+                !updated.timeToLive().isZero() && updated.delay().compareTo(updated.timeToLive()) >= 0;
+        if (expiresBeforeDelivery
+                && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
+            throw expiresBeforeDelivery();
         }
-        int common = node.backend.formatLevel();
+        int formatLevel = node.backend.formatLevel();
         Map<Setting, Long> limits =
-                Map.of(Setting.MAX_MESSAGES, then.maxMessages(), Setting.MAX_BYTES, then.maxBytes());
-        if (common == CommandCodec.FIRST_LEVEL && limits.keySet().containsAll(changed.keySet())) {
+                Map.of(Setting.MAX_MESSAGES, updated.maxMessages(), Setting.MAX_BYTES, updated.maxBytes());
+        if (formatLevel == CommandCodec.LEVEL_1 && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member needs both limits together
         }
         return node.backend.submit(new Command.Configure(queue, changed), deadline);

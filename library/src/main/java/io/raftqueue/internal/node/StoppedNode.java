@@ -5,7 +5,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.offline.BackupRestore;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link NodeDirectory} on the data directory of a node that is not running. */
 public final class StoppedNode implements NodeDirectory {
     private static final Set<StoredState> ALL = EnumSet.allOf(StoredState.class);
-    private static final int PAGE = 4_096;
+    private static final int PAGE_SIZE = 4_096;
 
     private final Path directory;
     private @Nullable Tls tls;
@@ -58,14 +58,14 @@ public final class StoppedNode implements NodeDirectory {
 
     private static Contents contents(DirectorySummary found) {
         List<OtherMember> others = found.others().stream()
-                .map(peer -> new OtherMember(peer.id(), peer.raftAddress(), peer.answer()))
+                .map(peer -> new OtherMember(peer.id(), peer.raftAddress(), peer.probeResult()))
                 .toList();
         return new Contents(found.id(), found.cluster(), found.lastTerm(), found.lastIndex(), found.messages(), others);
     }
 
     @Override
-    public boolean recover(Predicate<Contents> sure) throws InterruptedException {
-        return Recovery.of(directory).run(raftAddress, tls, found -> sure.test(contents(found)));
+    public boolean recover(Predicate<Contents> confirm) throws InterruptedException {
+        return Recovery.of(directory).run(raftAddress, tls, found -> confirm.test(contents(found)));
     }
 
     @Override
@@ -74,14 +74,14 @@ public final class StoppedNode implements NodeDirectory {
     }
 
     @Override
-    public List<String> messages(Predicate<String> queues, Consumer<Stored> each) {
+    public List<String> messages(Predicate<String> queues, Consumer<Stored> consumer) {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
             long now = System.currentTimeMillis();
-            long calendar = replica.calendar(now);
+            long clusterTime = replica.clusterWallMillis(now);
             List<String> missing = new ArrayList<>();
-            for (QueueFigures queue : replica.state().allFigures()) {
+            for (ReplicatedQueueStats queue : replica.state().allStats()) {
                 if (queues.test(queue.name())) {
-                    long lost = read(replica, queue.name(), now, calendar, each);
+                    long lost = read(replica, queue.name(), now, clusterTime, consumer);
                     if (lost > 0) {
                         missing.add(lost + " messages of queue " + queue.name());
                     }
@@ -96,30 +96,31 @@ public final class StoppedNode implements NodeDirectory {
     }
 
     /** Returns how many messages of the queue could not be read. */
-    private static long read(StoppedReplica replica, String queue, long now, long calendar, Consumer<Stored> each) {
+    private static long read(
+            StoppedReplica replica, String queue, long now, long clusterTime, Consumer<Stored> consumer) {
         long lost = 0;
         long from = 0;
         while (true) {
-            List<StoredMessage> page = replica.state().messages(queue, ALL, from, PAGE);
+            List<StoredMessage> page = replica.state().messages(queue, ALL, from, PAGE_SIZE);
             for (StoredMessage message : page) {
                 MessageBody body = replica.body(message.bodyQueue(), message.body());
                 if (body == null) {
                     lost++;
                 } else {
-                    each.accept(stored(replica, queue, message, body, now, calendar));
+                    consumer.accept(stored(replica, queue, message, body, now, clusterTime));
                 }
                 from = message.id() + 1;
             }
-            if (page.size() < PAGE) {
+            if (page.size() < PAGE_SIZE) {
                 return lost;
             }
         }
     }
 
     private static Stored stored(
-            StoppedReplica replica, String queue, StoredMessage found, MessageBody body, long now, long calendar) {
+            StoppedReplica replica, String queue, StoredMessage found, MessageBody body, long now, long clusterTime) {
         MessageBody error = found.errorQueue() == 0 ? null : replica.body(found.errorQueue(), found.errorBody());
-        boolean waits = found.until() > calendar;
+        boolean notYetDue = found.until() > clusterTime;
         var message = new Message<>(
                 found.id(),
                 body.payload(),
@@ -129,10 +130,10 @@ public final class StoppedNode implements NodeDirectory {
                 body.key());
         var status = new MessageStatus<>(
                 message,
-                Inspection.shown(found.state()),
+                Inspection.toPublicState(found.state()),
                 found.deliveries(),
                 null,
-                waits ? Instant.ofEpochMilli(now + found.until() - calendar) : null,
+                notYetDue ? Instant.ofEpochMilli(now + found.until() - clusterTime) : null,
                 error == null
                         ? Inspection.defaultError(found.state())
                         : new String(error.payload(), StandardCharsets.UTF_8),
@@ -140,7 +141,7 @@ public final class StoppedNode implements NodeDirectory {
         return new Stored(
                 queue,
                 status,
-                waits ? Duration.ofMillis(found.until() - calendar) : null,
-                found.expires() == 0 ? null : Duration.ofMillis(Math.max(0, found.expires() - calendar)));
+                notYetDue ? Duration.ofMillis(found.until() - clusterTime) : null,
+                found.expires() == 0 ? null : Duration.ofMillis(Math.max(0, found.expires() - clusterTime)));
     }
 }

@@ -30,22 +30,26 @@ record StoredBody(StoredMessage message, MessageBody body) {
             try {
                 return new StoredBody(message, backend.body(message.bodyQueue(), message.body()));
             } catch (RuntimeException e) {
-                StoredMessage now = find(backend, queue, queueUid, states, found.id());
-                if (now == null) {
+                StoredMessage current = find(backend, queue, queueUid, states, found.id());
+                if (current == null) {
                     return null;
                 }
-                if (now.bodyQueue() == message.bodyQueue() && now.body() == message.body()) {
+                if (current.bodyQueue() == message.bodyQueue() && current.body() == message.body()) {
                     throw e;
                 }
-                message = now;
+                message = current;
             }
         }
     }
 
     private static @Nullable StoredMessage find(
             QueueBackend backend, String queue, long queueUid, Set<StoredState> states, long id) {
-        QueueBackend.Messages now = Calls.await(backend.messages(queue, states, id, 1));
-        List<StoredMessage> first = now.messages();
-        return now.queueUid() == queueUid && !first.isEmpty() && first.get(0).id() == id ? first.get(0) : null;
+        QueueBackend.Messages current = Calls.await(backend.messages(queue, states, id, 1));
+        List<StoredMessage> first = current.messages();
+        return current.queueUid() == queueUid
+                        && !first.isEmpty()
+                        && first.get(0).id() == id
+                ? first.get(0)
+                : null;
     }
 }

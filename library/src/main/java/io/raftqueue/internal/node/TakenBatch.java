@@ -27,7 +27,7 @@ final class TakenBatch<T> implements TakenMessages<T> {
     private @Nullable RuntimeException undecodable;
 
     @GuardedBy("this")
-    private @Nullable CompletableFuture<Void> back;
+    private @Nullable CompletableFuture<Void> returned;
 
     TakenBatch(ReplicatedQueue<T> queue, List<FetchedMessage> taken) {
         this.queue = queue;
@@ -53,9 +53,9 @@ final class TakenBatch<T> implements TakenMessages<T> {
                 decoded.add(ReplicatedQueue.message(next.encoded(), queue.payload(next)));
             } catch (RuntimeException e) {
                 boolean first = decoded.isEmpty();
-                var others = queue.putBackNow(taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
+                var others = queue.putBackAndWait(taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
                 if (first) {
-                    back = others;
+                    returned = others;
                     undecodable = e;
                     throw e;
                 }
@@ -67,9 +67,9 @@ final class TakenBatch<T> implements TakenMessages<T> {
 
     @Override
     public synchronized CompletableFuture<Void> putBack() {
-        if (back == null) {
-            back = queue.putBack(messages == null ? taken : taken.subList(0, messages.size()));
+        if (returned == null) {
+            returned = queue.putBack(messages == null ? taken : taken.subList(0, messages.size()));
         }
-        return Calls.offEngine(back, queue.node.threads);
+        return Calls.completeOn(returned, queue.node.threads);
     }
 }

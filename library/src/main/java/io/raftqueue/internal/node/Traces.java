@@ -29,27 +29,27 @@ final class Traces {
         this.keysIgnoreTraces = keysIgnoreTraces;
     }
 
-    void carry(Tracing by) {
-        tracing = by;
+    void enable(Tracing hooks) {
+        tracing = hooks;
     }
 
     /** Adds the headers of the current trace, unless the sender has set any. */
     void addTo(Map<String, String> headers, boolean keyed) {
-        Tracing by = tracing;
-        if (by == null
-                || headers.keySet().stream().anyMatch(MessageBody::isTrace)
+        Tracing hooks = tracing;
+        if (hooks == null
+                || headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
                 || (keyed && !keysIgnoreTraces.getAsBoolean())) {
             return;
         }
         Map<String, String> current = new LinkedHashMap<>();
         try {
-            by.current().accept(current);
+            hooks.current().accept(current);
         } catch (RuntimeException | Error e) {
-            failed("a message is sent without its trace", e);
+            logFailure("a message is sent without its trace", e);
             return;
         }
         current.forEach((name, value) -> {
-            if (value != null && MessageBody.isTrace(name)) {
+            if (value != null && MessageBody.isTraceHeader(name)) {
                 headers.put(name, value);
             }
         });
@@ -58,14 +58,14 @@ final class Traces {
     /** Wraps a handler so that it runs in the trace context of its message. */
     <T> Handler<T> around(Handler<T> handler) {
         Objects.requireNonNull(handler, "handler");
-        Tracing by = tracing;
-        if (by == null) {
+        Tracing hooks = tracing;
+        if (hooks == null) {
             return handler;
         }
         return delivery -> {
             MessageBody body =
-                    ((LeasedMessage<T>) delivery).taken.body(); // avoids decoding, which the handler may not want
-            AutoCloseable scope = body == null ? null : open(by, body.headers());
+                    ((LeasedMessage<T>) delivery).fetched.body(); // avoids decoding, which the handler may not want
+            AutoCloseable scope = body == null ? null : open(hooks, body.headers());
             try {
                 handler.handle(delivery);
             } finally {
@@ -74,13 +74,13 @@ final class Traces {
         };
     }
 
-    private @Nullable AutoCloseable open(Tracing by, Map<String, String> headers) {
+    private @Nullable AutoCloseable open(Tracing hooks, Map<String, String> headers) {
         try {
-            return headers.keySet().stream().anyMatch(MessageBody::isTrace)
-                    ? by.open().apply(headers)
+            return headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
+                    ? hooks.open().apply(headers)
                     : null;
         } catch (RuntimeException | Error e) {
-            failed("a handler runs outside the trace of its message", e);
+            logFailure("a handler runs outside the trace of its message", e);
             return null;
         }
     }
@@ -91,11 +91,11 @@ final class Traces {
                 scope.close();
             }
         } catch (Exception | Error e) {
-            failed("the trace of a message was not closed after its handler", e);
+            logFailure("the trace of a message was not closed after its handler", e);
         }
     }
 
-    private void failed(String what, Throwable why) {
-        warnings.add(what + ": " + Causes.textOf(why, why::toString), System.nanoTime());
+    private void logFailure(String message, Throwable cause) {
+        warnings.add(message + ": " + Causes.textOf(cause, cause::toString), System.nanoTime());
     }
 }

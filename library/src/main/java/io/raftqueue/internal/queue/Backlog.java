@@ -27,13 +27,13 @@ import org.jspecify.annotations.Nullable;
  * level above 1: if one rejected a send that another accepted, their states would diverge permanently.
  */
 final class Backlog {
-    static final int MAX_STRETCHES = 256;
+    static final int MAX_BUCKETS = 256;
 
     /**
      * The bucket limit for a queue with a byte limit. There a leased message needs its exact size, because others in
      * its bucket may be removed before it. Each bucket takes about 5 bytes in a snapshot.
      */
-    static final int MAX_EXACT_STRETCHES = 65_536;
+    static final int MAX_EXACT_BUCKETS = 65_536;
 
     static final int BYTE_SHARE = 64;
 
@@ -44,17 +44,17 @@ final class Backlog {
     private static final int MESSAGE_SHARE = 16;
 
     /** The bucket limit at level 1. */
-    static final int MAX_COUNTED_STRETCHES = 128;
+    static final int MAX_LEVEL_1_BUCKETS = 128;
 
-    private final StretchBudget budget;
+    private final BucketBudget budget;
 
-    private ArrayDeque<Stretch> stretches = new ArrayDeque<>();
+    private ArrayDeque<BacklogBucket> buckets = new ArrayDeque<>();
 
     /** The number of buckets charged to the budget. */
-    private int counted;
+    private int chargedBuckets;
 
     /** The number of messages per bucket at level 1; 0 at higher levels. */
-    private long grain;
+    private long bucketSize;
 
     private long messages;
     private long totalBytes;
@@ -67,22 +67,22 @@ final class Backlog {
     private @Nullable Search search;
 
     private static final class Search {
-        private final Iterator<Stretch> rest;
-        private Stretch found;
+        private final Iterator<BacklogBucket> rest;
+        private BacklogBucket found;
 
         /** The end position of the bucket found, exclusive. */
         private long end;
 
-        Search(Iterable<Stretch> stretches) {
-            rest = stretches.iterator();
+        Search(Iterable<BacklogBucket> buckets) {
+            rest = buckets.iterator();
             found = rest.next();
             end = found.count;
         }
     }
 
-    Backlog(int level, StretchBudget budget) {
+    Backlog(int level, BucketBudget budget) {
         this.budget = budget;
-        grain = level == 1 ? 1 : 0;
+        bucketSize = level == 1 ? 1 : 0;
     }
 
     long messages() {
@@ -95,62 +95,62 @@ final class Backlog {
 
     /** Returns the send time of the oldest message, or 0 if the backlog is empty. */
     long oldestSentAt() {
-        return stretches.isEmpty() ? 0 : stretches.getFirst().sentAt;
+        return buckets.isEmpty() ? 0 : buckets.getFirst().sentAt;
     }
 
     /**
      * @param hasByteLimit whether the queue has a byte limit
      */
-    void add(long size, long sentAtMillis, boolean exactly) {
+    void add(long size, long sentAtMillis, boolean hasByteLimit) {
         search = null;
-        if (grain > 0) {
-            addCounted(size, sentAtMillis);
+        if (bucketSize > 0) {
+            addAtLevel1(size, sentAtMillis);
         } else {
-            long finer = exactly ? budget.most(counted) / MAX_STRETCHES : 1;
-            if (stretches.size() >= finer * MAX_STRETCHES) {
-                join(totalBytes / (finer * BYTE_SHARE), messages / (finer * MESSAGE_SHARE));
+            long resolution = hasByteLimit ? budget.limitFor(chargedBuckets) / MAX_BUCKETS : 1;
+            if (buckets.size() >= resolution * MAX_BUCKETS) {
+                merge(totalBytes / (resolution * BYTE_SHARE), messages / (resolution * MESSAGE_SHARE));
             }
-            stretches.add(new Stretch(1, size, sentAtMillis));
+            buckets.add(new BacklogBucket(1, size, sentAtMillis));
         }
         messages++;
         totalBytes += size;
         newestSentAt = sentAtMillis;
-        count();
+        updateBudget();
     }
 
-    private void count() {
-        int now = Math.max(0, stretches.size() - MAX_STRETCHES);
-        budget.changed(now - counted);
-        counted = now;
+    private void updateBudget() {
+        int charged = Math.max(0, buckets.size() - MAX_BUCKETS);
+        budget.adjust(charged - chargedBuckets);
+        chargedBuckets = charged;
     }
 
     /** Releases the budget when the queue is deleted. */
     void drop() {
-        budget.changed(-counted);
+        budget.adjust(-chargedBuckets);
     }
 
     /** Appends a hole for a tracked message. Not used at level 1. */
-    void addApart(long sentAtMillis, boolean exactly) {
-        add(0, sentAtMillis, exactly);
-        stretches.getLast().apart = 1;
+    void addHole(long sentAtMillis, boolean hasByteLimit) {
+        add(0, sentAtMillis, hasByteLimit);
+        buckets.getLast().holes = 1;
     }
 
     /**
      * Returns how many messages from the head, up to {@code max}, are guaranteed to fit in {@code maxBytes}. Where only
      * totals are known, each message counts as the largest in its bucket. Not used at level 1.
      */
-    long within(long max, long maxBytes) {
+    long countFitting(long max, long maxBytes) {
         long count = 0;
-        long left = maxBytes;
-        for (Stretch stretch : stretches) {
-            if (!stretch.cut && stretch.apart == 0 && stretch.bytes <= left) {
-                left -= stretch.bytes;
-                count += stretch.count;
+        long remaining = maxBytes;
+        for (BacklogBucket bucket : buckets) {
+            if (!bucket.partial && bucket.holes == 0 && bucket.bytes <= remaining) {
+                remaining -= bucket.bytes;
+                count += bucket.count;
             } else {
-                long fitting = stretch.within(left);
+                long fitting = bucket.countFitting(remaining);
                 count += fitting;
-                left -= fitting * stretch.largest;
-                if (fitting < stretch.count) {
+                remaining -= fitting * bucket.largest;
+                if (fitting < bucket.count) {
                     break;
                 }
             }
@@ -167,47 +167,47 @@ final class Backlog {
     }
 
     /** Removes {@code count} holes from the head. */
-    void removeApart(long count) {
+    void removeHoles(long count) {
         remove(count, true);
     }
 
-    private void remove(long count, boolean ofThoseApart) {
+    private void remove(long count, boolean areHoles) {
         search = null;
-        long left = count;
+        long remaining = count;
         messages -= count;
-        while (left > 0) {
-            Stretch head = stretches.removeFirst();
-            long removed = Math.min(left, head.count);
+        while (remaining > 0) {
+            BacklogBucket head = buckets.removeFirst();
+            long removed = Math.min(remaining, head.count);
             totalBytes -= head.bytes;
             if (removed < head.count) {
-                Stretch next = stretches.peekFirst();
-                head.removeHead(removed, ofThoseApart, next == null ? newestSentAt : next.sentAt);
-                head.cut = grain == 0;
+                BacklogBucket next = buckets.peekFirst();
+                head.removeHead(removed, areHoles, next == null ? newestSentAt : next.sentAt);
+                head.partial = bucketSize == 0;
                 totalBytes += head.bytes;
-                stretches.addFirst(head);
+                buckets.addFirst(head);
             }
-            left -= removed;
+            remaining -= removed;
         }
         if (messages == 0) {
-            stretches = new ArrayDeque<>(); // the old deque may have grown large
-            grain = Math.min(grain, 1);
+            buckets = new ArrayDeque<>(); // the old deque may have grown large
+            bucketSize = Math.min(bucketSize, 1);
         }
-        count();
+        updateBudget();
     }
 
     /** Returns the send time of the first message in the bucket that contains the zero-based position. */
-    long sentAt(long place) {
-        return find(place).found.sentAt;
+    long sentAt(long position) {
+        return find(position).found.sentAt;
     }
 
     /** Finds the bucket that contains the position. */
-    private Search find(long place) {
+    private Search find(long position) {
         Search from = search;
-        if (from == null || place < from.end - from.found.count) {
-            from = new Search(stretches);
+        if (from == null || position < from.end - from.found.count) {
+            from = new Search(buckets);
             search = from;
         }
-        while (from.end <= place) {
+        while (from.end <= position) {
             from.found = from.rest.next();
             from.end += from.found.count;
         }
@@ -215,15 +215,15 @@ final class Backlog {
     }
 
     /** Removes {@code count} messages and their bytes, starting at the zero-based position, and leaves holes. */
-    void empty(long place, long count) {
-        for (long from = place; from < place + count; ) {
+    void removeAt(long position, long count) {
+        for (long from = position; from < position + count; ) {
             Search at = find(from);
-            Stretch stretch = at.found;
-            long here = Math.min(place + count, at.end) - from;
-            totalBytes -= stretch.bytes;
-            stretch.empty(here);
-            totalBytes += stretch.bytes;
-            from += here;
+            BacklogBucket bucket = at.found;
+            long inBucket = Math.min(position + count, at.end) - from;
+            totalBytes -= bucket.bytes;
+            bucket.removeLeavingHoles(inBucket);
+            totalBytes += bucket.bytes;
+            from += inBucket;
         }
     }
 
@@ -231,108 +231,108 @@ final class Backlog {
      * Switches to the rules of level 5. Merged buckets stay merged. Any of their messages may be as large as the whole
      * bucket, and those in the first bucket may have any size.
      */
-    void secondLevel() {
-        grain = 0;
-        for (Stretch stretch : stretches) {
-            stretch.largest = stretch.bytes;
+    void upgradeToLevel5() {
+        bucketSize = 0;
+        for (BacklogBucket bucket : buckets) {
+            bucket.largest = bucket.bytes;
         }
-        Stretch head = stretches.peekFirst();
+        BacklogBucket head = buckets.peekFirst();
         if (head != null) {
-            head.cut = true;
+            head.partial = true;
             head.largest = Long.MAX_VALUE;
         }
     }
 
     void write(WireWriter out) {
-        out.putVarint(stretches.size());
-        if (stretches.isEmpty()) {
+        out.putVarint(buckets.size());
+        if (buckets.isEmpty()) {
             return;
         }
-        out.putByte(grain > 0 ? Long.numberOfTrailingZeros(grain) : stretches.getFirst().cut ? 1 : 0);
+        out.putByte(bucketSize > 0 ? Long.numberOfTrailingZeros(bucketSize) : buckets.getFirst().partial ? 1 : 0);
         out.putSigned(newestSentAt);
         long previous = newestSentAt;
-        for (Stretch stretch : stretches) {
-            out.putVarint(stretch.count);
-            out.putVarint(stretch.bytes);
-            if (grain == 0 && stretch.sizesDiffer()) {
-                out.putVarint(stretch.largest);
+        for (BacklogBucket bucket : buckets) {
+            out.putVarint(bucket.count);
+            out.putVarint(bucket.bytes);
+            if (bucketSize == 0 && bucket.sizesDiffer()) {
+                out.putVarint(bucket.largest);
             }
-            out.putSigned(stretch.sentAt - previous);
-            previous = stretch.sentAt;
+            out.putSigned(bucket.sentAt - previous);
+            previous = bucket.sentAt;
         }
     }
 
-    static Backlog read(WireReader in, int level, StretchBudget budget) {
+    static Backlog read(WireReader in, int level, BucketBudget budget) {
         Backlog backlog = new Backlog(level, budget);
-        int most = level == 1 ? MAX_COUNTED_STRETCHES : MAX_EXACT_STRETCHES;
-        int stretches = in.getCount(0, most, 3, "number of buckets");
-        if (stretches == 0) {
+        int maxBuckets = level == 1 ? MAX_LEVEL_1_BUCKETS : MAX_EXACT_BUCKETS;
+        int buckets = in.getCount(0, maxBuckets, 3, "number of buckets");
+        if (buckets == 0) {
             return backlog;
         }
         int form = in.getByte();
         if (form > (level == 1 ? 62 : 1)) {
             throw in.malformed(level == 1 ? "bucket size of 2^" + form : "invalid partial-bucket flag: " + form);
         }
-        backlog.grain = level == 1 ? 1L << form : 0;
+        backlog.bucketSize = level == 1 ? 1L << form : 0;
         backlog.newestSentAt = in.getSigned();
         long previous = backlog.newestSentAt;
-        for (int i = 0; i < stretches; i++) {
+        for (int i = 0; i < buckets; i++) {
             long count = in.getVarint(1, Long.MAX_VALUE - backlog.messages, "message count of a bucket");
             long size = in.getVarint(0, Long.MAX_VALUE - backlog.totalBytes, "bytes of a bucket");
-            var stretch = new Stretch(count, size, 0);
-            stretch.cut = i == 0 && level > 1 && form == 1;
-            if (level > 1 && stretch.sizesDiffer()) {
-                stretch.largest = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
+            var bucket = new BacklogBucket(count, size, 0);
+            bucket.partial = i == 0 && level > 1 && form == 1;
+            if (level > 1 && bucket.sizesDiffer()) {
+                bucket.largest = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
             }
             previous += in.getSigned();
-            stretch.sentAt = previous;
-            backlog.stretches.add(stretch);
+            bucket.sentAt = previous;
+            backlog.buckets.add(bucket);
             backlog.messages += count;
             backlog.totalBytes += size;
         }
-        backlog.count();
+        backlog.updateBudget();
         return backlog;
     }
 
     /** Marks the positions of these ids as holes. */
-    void readApart(IdRuns ids, LongUnaryOperator place) {
+    void markHoles(IdRuns ids, LongUnaryOperator position) {
         if (ids.isEmpty()) {
             return;
         }
-        Iterator<Stretch> all = stretches.iterator();
-        Stretch stretch = all.next();
-        long end = stretch.count;
+        Iterator<BacklogBucket> all = buckets.iterator();
+        BacklogBucket bucket = all.next();
+        long end = bucket.count;
         for (Map.Entry<Long, Long> run : ids.runs()) {
-            long at = place.applyAsLong(run.getKey());
-            long behind = place.applyAsLong(run.getValue());
-            while (at < behind) {
+            long at = position.applyAsLong(run.getKey());
+            long runEnd = position.applyAsLong(run.getValue());
+            while (at < runEnd) {
                 while (end <= at) {
-                    stretch = all.next();
-                    end += stretch.count;
+                    bucket = all.next();
+                    end += bucket.count;
                 }
-                long next = Math.min(behind, end);
-                stretch.apart += next - at;
+                long next = Math.min(runEnd, end);
+                bucket.holes += next - at;
                 at = next;
             }
         }
     }
 
-    private void addCounted(long size, long sentAtMillis) {
-        if (grain > 1 && stretches.size() < MAX_COUNTED_STRETCHES / 4) {
-            grain >>= 1;
+    private void addAtLevel1(long size, long sentAtMillis) {
+        if (bucketSize > 1 && buckets.size() < MAX_LEVEL_1_BUCKETS / 4) {
+            bucketSize >>= 1;
         }
-        if (stretches.size() == MAX_COUNTED_STRETCHES && stretches.getLast().count >= grain) {
+        if (buckets.size() == MAX_LEVEL_1_BUCKETS && buckets.getLast().count >= bucketSize) {
             do {
-                grain <<= 1;
-                join(Long.MAX_VALUE, grain);
-            } while (stretches.size() > MAX_COUNTED_STRETCHES / 2);
+                bucketSize <<= 1;
+                merge(Long.MAX_VALUE, bucketSize);
+            } while (buckets.size() > MAX_LEVEL_1_BUCKETS / 2);
         }
-        Stretch last = stretches.peekLast();
-        if (last != null && last.count < grain) {
+        BacklogBucket last = buckets.peekLast();
+        if (last != null && last.count < bucketSize) {
             last.count++;
             last.bytes += size;
         } else {
-            stretches.add(new Stretch(1, size, sentAtMillis));
+            buckets.add(new BacklogBucket(1, size, sentAtMillis));
         }
     }
 
@@ -340,19 +340,19 @@ final class Backlog {
      * Merges adjacent buckets that fit within both limits. A partially consumed bucket is never merged, so that its
      * error cannot grow.
      */
-    private void join(long mostBytes, long mostMessages) {
-        var joined = new ArrayDeque<Stretch>();
-        for (Stretch next : stretches) {
-            Stretch last = joined.peekLast();
+    private void merge(long maxBytes, long maxMessages) {
+        var merged = new ArrayDeque<BacklogBucket>();
+        for (BacklogBucket next : buckets) {
+            BacklogBucket last = merged.peekLast();
             if (last != null
-                    && !last.cut
-                    && last.count + next.count <= mostMessages
-                    && last.bytes + next.bytes <= mostBytes) {
-                last.join(next);
+                    && !last.partial
+                    && last.count + next.count <= maxMessages
+                    && last.bytes + next.bytes <= maxBytes) {
+                last.merge(next);
             } else {
-                joined.add(next);
+                merged.add(next);
             }
         }
-        stretches = joined;
+        buckets = merged;
     }
 }

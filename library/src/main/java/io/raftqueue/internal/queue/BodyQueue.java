@@ -39,16 +39,16 @@ final class BodyQueue {
 
     /** Returns the bytes of released bodies that the log cannot delete yet. */
     long deadBytes() {
-        return inLog(dead, deadBytes);
+        return estimatedLogBytes(dead, deadBytes);
     }
 
     /** Returns the approximate size of these bodies in the log. */
-    static long inLog(long bodies, long payloadBytes) {
+    static long estimatedLogBytes(long bodies, long payloadBytes) {
         return FRAME_BYTES * bodies + payloadBytes;
     }
 
     /** Releases the bodies {@code body … body+count-1}. */
-    void left(long body, long count, long bytes, ChangeRuns runs) {
+    void release(long body, long count, long bytes, ChangeRuns runs) {
         if (count == 0) {
             return;
         }
@@ -70,22 +70,22 @@ final class BodyQueue {
 
     private void addGap(long body, long count, long bytes) {
         long from = body;
-        long all = count;
-        long allBytes = bytes;
+        long mergedCount = count;
+        long mergedBytes = bytes;
         dead += count;
         deadBytes += bytes;
         Map.Entry<Long, Gap> before = gaps.lowerEntry(body);
         if (before != null && before.getKey() + before.getValue().count() == body) {
             from = before.getKey();
-            all += before.getValue().count();
-            allBytes += before.getValue().bytes();
+            mergedCount += before.getValue().count();
+            mergedBytes += before.getValue().bytes();
         }
-        Gap behind = gaps.remove(body + count);
-        if (behind != null) {
-            all += behind.count();
-            allBytes += behind.bytes();
+        Gap after = gaps.remove(body + count);
+        if (after != null) {
+            mergedCount += after.count();
+            mergedBytes += after.bytes();
         }
-        gaps.put(from, new Gap(all, allBytes));
+        gaps.put(from, new Gap(mergedCount, mergedBytes));
     }
 
     /** @param next the number of the next body */

@@ -29,8 +29,8 @@ final class ChangeRuns {
         add(uid, body, bodies, REMOVED, firstSlot == REMOVED);
     }
 
-    private void add(long uid, long body, long bodies, int slot, boolean alike) {
-        if (!alike || uid != bodyQueue || body != firstBody + count) {
+    private void add(long uid, long body, long bodies, int slot, boolean canExtend) {
+        if (!canExtend || uid != bodyQueue || body != firstBody + count) {
             flush();
             bodyQueue = uid;
             firstBody = body;
@@ -39,7 +39,7 @@ final class ChangeRuns {
         count += bodies;
     }
 
-    void dropped(Queue queue) {
+    void dropped(QueueData queue) {
         flush();
         changes.queueDropped(queue.uid(), queue.name());
     }

@@ -32,5 +32,5 @@ public interface Changes {
     default void secret(long secret) {}
 
     /** Reports the new stats of a queue that the batch changed. Called once per queue, after all other calls. */
-    default void figures(QueueFigures figures) {}
+    default void stats(ReplicatedQueueStats stats) {}
 }

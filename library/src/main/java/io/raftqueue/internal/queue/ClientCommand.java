@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param request 1 for the session's first request; the next request starts once this one is fully answered
  * @param position the zero-based position of the command in its request
  */
-public record ClientCommand(long session, long request, int place, Command command) implements Command {
+public record ClientCommand(long session, long request, int position, Command command) implements Command {
     /** The maximum number of commands per request. */
-    public static final int MOST = 2_048;
+    public static final int MAX_COMMANDS_PER_REQUEST = 2_048;
 
     public ClientCommand {
-        if (session < 1 || request < 1 || place < 0 || place >= MOST) {
+        if (session < 1 || request < 1 || position < 0 || position >= MAX_COMMANDS_PER_REQUEST) {
             throw new IllegalArgumentException("invalid client command: session " + session + ", request " + request
-                    + ", position " + place + "; positions range from 0 to " + (MOST - 1));
+                    + ", position " + position + "; positions range from 0 to " + (MAX_COMMANDS_PER_REQUEST - 1));
         }
         if (command instanceof ClientCommand) {
             throw new IllegalArgumentException("client commands cannot be nested");
@@ -35,7 +35,7 @@ public record ClientCommand(long session, long request, int place, Command comma
 
     @Override
     public CommandTag tag() {
-        return CommandTag.OF_CLIENT;
+        return CommandTag.CLIENT_COMMAND;
     }
 
     @Override
@@ -44,29 +44,29 @@ public record ClientCommand(long session, long request, int place, Command comma
     }
 
     @Override
-    public void numbers(LongConsumer out) {
+    public void writeNumbers(LongConsumer out) {
         out.accept(session);
         out.accept(request);
-        out.accept(place);
+        out.accept(position);
         out.accept(command.tag().number);
-        command.numbers(out);
+        command.writeNumbers(out);
     }
 
     @Override
-    public void queues(Consumer<String> out) {
-        command.queues(out);
+    public void forEachOtherQueue(Consumer<String> out) {
+        command.forEachOtherQueue(out);
     }
 
     static Command read(String queue, WireReader in, Bodies bodies) {
         long session = in.getNumber("session");
         long request = in.getNumber("request");
-        int place = in.getSmallNumber("place");
+        int position = in.getSmallNumber("place");
         return new ClientCommand(
-                session, request, place, CommandCodec.readCommand(queue, CommandCodec.LEVEL, in, bodies));
+                session, request, position, CommandCodec.readCommand(queue, CommandCodec.LEVEL, in, bodies));
     }
 
     @Override
-    public Command plain() {
+    public Command unwrap() {
         return command;
     }
 
@@ -76,8 +76,8 @@ public record ClientCommand(long session, long request, int place, Command comma
     }
 
     @Override
-    public MessageBody body(int at) {
-        return command.body(at);
+    public MessageBody body(int index) {
+        return command.body(index);
     }
 
     @Override
@@ -97,12 +97,12 @@ public record ClientCommand(long session, long request, int place, Command comma
 
     /** Applies the wrapped command. {@link Queues} has already checked for duplicates. */
     @Override
-    public Result apply(Queue queue, BatchContext batch) {
+    public Result apply(QueueData queue, BatchContext batch) {
         return command.apply(queue, batch);
     }
 
     @Override
-    public Result withoutQueue(BatchContext batch) {
-        return command.withoutQueue(batch);
+    public Result resultForMissingQueue(BatchContext batch) {
+        return command.resultForMissingQueue(batch);
     }
 }

@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * are too many.
  */
 final class ClientSessions {
-    static final int MOST = 10_000;
+    static final int MAX_SESSIONS = 10_000;
 
     /**
      * The maximum total weight of the cached results, roughly the number of values they contain. A run weighs as much
      * as its first result.
      */
-    static final int MOST_NUMBERS = 50_000;
+    static final int MAX_WEIGHT = 50_000;
 
     /** The results of the commands at positions {@code from} to {@code from + length - 1}. */
     private record Run(int from, int length, Result first) {}
@@ -31,18 +31,18 @@ final class ClientSessions {
         private long request;
 
         /** The highest position that has a result, or -1. */
-        private int last = -1;
+        private int lastPosition = -1;
 
-        private final List<Run> answers = new ArrayList<>(1);
+        private final List<Run> results = new ArrayList<>(1);
 
         /** Whether some results were evicted. */
-        private boolean forgot;
+        private boolean evicted;
     }
 
     /** In access order, least recently used first. */
     private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
-    private int numbers;
+    private int weight;
 
     int size() {
         return sessions.size();
@@ -50,84 +50,84 @@ final class ClientSessions {
 
     /** Returns the command's original result or a rejection, or null if the command should be applied now. */
     @Nullable
-    Result answer(ClientCommand command) {
+    Result previousResult(ClientCommand command) {
         Session session = sessions.get(command.session());
         if (session == null) {
             return command.request() == 1 ? null : new Result.Refused(Result.Refusal.NO_SUCH_SESSION);
         } else if (command.request() < session.request) {
             return new Result.Refused(Result.Refusal.REQUEST_OVER);
-        } else if (command.request() > session.request || command.place() > session.last) {
+        } else if (command.request() > session.request || command.position() > session.lastPosition) {
             return null;
         }
-        for (Run run : session.answers) {
-            int ahead = command.place() - run.from;
-            if (ahead >= 0 && ahead < run.length) {
-                return ResultRuns.following(run.first, ahead);
+        for (Run run : session.results) {
+            int offset = command.position() - run.from;
+            if (offset >= 0 && offset < run.length) {
+                return ResultRuns.following(run.first, offset);
             }
         }
-        return new Result.Refused(session.forgot ? Result.Refusal.REQUEST_OVER : Result.Refusal.PASSED_OVER);
+        return new Result.Refused(session.evicted ? Result.Refusal.REQUEST_OVER : Result.Refusal.PASSED_OVER);
     }
 
     /** Caches the result of a command that was just applied. */
-    void answered(ClientCommand command, Result result) {
+    void recordResult(ClientCommand command, Result result) {
         Session session = sessions.get(command.session());
         if (session == null) {
-            forgetOldest();
+            evictOldestSessions();
             session = new Session();
             sessions.put(command.session(), session);
         }
         if (session.request != command.request()) {
-            forget(session);
+            clearResults(session);
             session.request = command.request();
-            session.last = -1;
-            session.forgot = false;
+            session.lastPosition = -1;
+            session.evicted = false;
         }
-        int newest = session.answers.size() - 1;
-        Run run = newest < 0 ? null : session.answers.get(newest);
+        int newest = session.results.size() - 1;
+        Run run = newest < 0 ? null : session.results.get(newest);
         if (run != null
-                && run.from + run.length == command.place()
+                && run.from + run.length == command.position()
                 && result.equals(ResultRuns.following(run.first, run.length))) {
-            session.answers.set(newest, new Run(run.from, run.length + 1, run.first));
+            session.results.set(newest, new Run(run.from, run.length + 1, run.first));
         } else {
-            session.answers.add(new Run(command.place(), 1, result));
-            numbers += numbers(result);
+            session.results.add(new Run(command.position(), 1, result));
+            weight += weight(result);
         }
-        session.last = Math.max(session.last, command.place());
-        if (numbers > MOST_NUMBERS) {
-            forgetOldAnswers();
+        session.lastPosition = Math.max(session.lastPosition, command.position());
+        if (weight > MAX_WEIGHT) {
+            evictOldResults();
         }
     }
 
-    private static int numbers(Result result) {
+    private static int weight(Result result) {
         if (result instanceof Result.SentEach sent) {
             return sent.ids().size();
         }
         return result instanceof Result.Settled settled ? 1 + settled.stale().size() : 1;
     }
 
-    private void forget(Session session) {
-        for (Run run : session.answers) {
-            numbers -= numbers(run.first);
+    private void clearResults(Session session) {
+        for (Run run : session.results) {
+            weight -= weight(run.first);
         }
-        session.answers.clear();
+        session.results.clear();
     }
 
-    private void forgetOldest() {
-        while (sessions.size() >= MOST) {
+    private void evictOldestSessions() {
+        while (sessions.size() >= MAX_SESSIONS) {
             Map.Entry<Long, Session> oldest = sessions.entrySet().iterator().next();
-            forget(oldest.getValue());
+            clearResults(oldest.getValue());
             sessions.remove(oldest.getKey());
         }
     }
 
     /** Evicts down to half the maximum weight, so that eviction is rare. */
-    private void forgetOldAnswers() {
+    private void evictOldResults() {
         for (Session session : sessions.values()) {
-            if (numbers <= MOST_NUMBERS / 2) {
+            if (weight <= MAX_WEIGHT / 2) {
                 return;
             }
-            session.forgot |= !session.answers.isEmpty();
-            forget(session);
+            session.evicted |= !session.results.isEmpty();
+            clearResults(session);
         }
     }
 
@@ -141,10 +141,10 @@ final class ClientSessions {
         sessions.forEach((number, session) -> {
             out.putVarint(number);
             out.putVarint(session.request);
-            out.putVarint(session.last + 1L);
-            out.putFlag(session.forgot);
-            out.putVarint(session.answers.size());
-            for (Run run : session.answers) {
+            out.putVarint(session.lastPosition + 1L);
+            out.putFlag(session.evicted);
+            out.putVarint(session.results.size());
+            for (Run run : session.results) {
                 out.putVarint(run.from);
                 out.putVarint(run.length - 1L);
                 ResultCodec.write(run.first, out);
@@ -153,29 +153,30 @@ final class ClientSessions {
     }
 
     static ClientSessions read(WireReader in) {
-        var read = new ClientSessions();
-        int count = in.getCount(0, MOST, 5, "number of client sessions");
+        var restored = new ClientSessions();
+        int count = in.getCount(0, MAX_SESSIONS, 5, "number of client sessions");
         for (int i = 0; i < count; i++) {
             long number = in.getVarint(1, Long.MAX_VALUE, "client session");
             var session = new Session();
             session.request = in.getVarint(1, Long.MAX_VALUE, "client request");
-            session.last = (int) in.getVarint(0, ClientCommand.MOST, "last position of a request") - 1;
-            session.forgot = in.getFlag();
-            int runs = in.getCount(0, ClientCommand.MOST, 3, "number of client results");
+            session.lastPosition =
+                    (int) in.getVarint(0, ClientCommand.MAX_COMMANDS_PER_REQUEST, "last position of a request") - 1;
+            session.evicted = in.getFlag();
+            int runs = in.getCount(0, ClientCommand.MAX_COMMANDS_PER_REQUEST, 3, "number of client results");
             for (int j = 0; j < runs; j++) {
-                int from = (int) in.getVarint(0, session.last, "position of a result");
-                int length = 1 + (int) in.getVarint(0, session.last - from, "length of a run of results");
+                int from = (int) in.getVarint(0, session.lastPosition, "position of a result");
+                int length = 1 + (int) in.getVarint(0, session.lastPosition - from, "length of a run of results");
                 Result first = ResultCodec.read(in);
                 if (ResultRuns.following(first, length - 1) == null) {
                     throw in.malformed("a run of results past the last id");
                 }
-                session.answers.add(new Run(from, length, first));
-                read.numbers += numbers(first);
+                session.results.add(new Run(from, length, first));
+                restored.weight += weight(first);
             }
-            if (read.sessions.put(number, session) != null) {
+            if (restored.sessions.put(number, session) != null) {
                 throw in.malformed("duplicate client session " + number + " in the snapshot");
             }
         }
-        return read;
+        return restored;
     }
 }

@@ -33,7 +33,7 @@ public sealed interface Command
     String queue();
 
     /** Returns the command without its {@link ClientCommand} wrapper, if any. */
-    default Command plain() {
+    default Command unwrap() {
         return this;
     }
 
@@ -49,15 +49,15 @@ public sealed interface Command
     }
 
     /** Emits the numeric fields, all non-negative, in the order in which they follow the queue name on the wire. */
-    default void numbers(LongConsumer out) {}
+    default void writeNumbers(LongConsumer out) {}
 
     /** Emits the names of the other queues that the command changes. They follow the numeric fields on the wire. */
-    default void queues(Consumer<String> out) {}
+    default void forEachOtherQueue(Consumer<String> out) {}
 
     /** Throws IllegalArgumentException if a name is invalid. Called for every submitted command. */
     default void checkNames() {
         Name.checked("queue name", queue());
-        queues(name -> Name.checked("queue name", name));
+        forEachOtherQueue(name -> Name.checked("queue name", name));
     }
 
     /** Returns the number of message bodies in the command. */
@@ -66,8 +66,8 @@ public sealed interface Command
     }
 
     /** Returns the body at the zero-based index. */
-    default MessageBody body(int at) {
-        throw new IndexOutOfBoundsException("no message " + at + " in " + this);
+    default MessageBody body(int index) {
+        throw new IndexOutOfBoundsException("no message " + index + " in " + this);
     }
 
     /** Returns the bodies in encoded form, or null if the command holds them as objects. */
@@ -89,10 +89,10 @@ public sealed interface Command
     }
 
     /** Applies the command to its queue. */
-    Result apply(Queue queue, BatchContext batch);
+    Result apply(QueueData queue, BatchContext batch);
 
     /** Returns the result for a queue that does not exist, if the command does not create it. */
-    default Result withoutQueue(BatchContext batch) {
+    default Result resultForMissingQueue(BatchContext batch) {
         return new Result.Refused(Result.Refusal.NO_SUCH_QUEUE);
     }
 
@@ -109,7 +109,7 @@ public sealed interface Command
         }
 
         @Override
-        public MessageBody body(int at) {
+        public MessageBody body(int index) {
             return message;
         }
 
@@ -119,7 +119,7 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.sends.sendAll(queue, List.of(message), batch);
         }
     }
@@ -139,7 +139,7 @@ public sealed interface Command
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(messages.size());
         }
 
@@ -158,8 +158,8 @@ public sealed interface Command
         }
 
         @Override
-        public MessageBody body(int at) {
-            return messages.get(at);
+        public MessageBody body(int index) {
+            return messages.get(index);
         }
 
         @Override
@@ -168,7 +168,7 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.sends.sendAll(queue, messages, batch);
         }
     }
@@ -200,7 +200,7 @@ public sealed interface Command
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(max);
             if (maxBytes > 0) {
                 out.accept(maxBytes);
@@ -212,8 +212,8 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
-            return batch.deliveries.mayDeliver(queue) ? queue.take(max, maxBytes, batch) : queue.takeNone();
+        public Result apply(QueueData queue, BatchContext batch) {
+            return batch.deliveries.mayDeliver(queue) ? queue.take(max, maxBytes, batch) : queue.emptyTake();
         }
     }
 
@@ -246,7 +246,7 @@ public sealed interface Command
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(queueUid);
             out.accept(messages.size());
             long previous = 0;
@@ -257,7 +257,7 @@ public sealed interface Command
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            long queueUid = CommandCodec.uid(in);
+            long queueUid = CommandCodec.readUid(in);
             int count = bodies.count(in);
             List<Returned> messages = new ArrayList<>(count);
             long id = 0;
@@ -274,8 +274,8 @@ public sealed interface Command
         }
 
         @Override
-        public MessageBody body(int at) {
-            return messages.get(at).message();
+        public MessageBody body(int index) {
+            return messages.get(index).message();
         }
 
         @Override
@@ -284,16 +284,16 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             if (queue.uid() != queueUid) {
-                return withoutQueue(batch);
+                return resultForMissingQueue(batch);
             }
             int count = 0;
             for (int i = 0; i < messages.size(); i++) {
-                Returned each = messages.get(i);
-                Tracked back = queue.putBack(each.id(), each.message(), batch.slot + i, batch);
-                if (back != null) {
-                    batch.deliveries.cameBack(back);
+                Returned item = messages.get(i);
+                TrackedMessage restored = queue.putBack(item.id(), item.message(), batch.slot + i, batch);
+                if (restored != null) {
+                    batch.deliveries.onReturned(restored);
                     count++;
                 }
             }
@@ -301,7 +301,7 @@ public sealed interface Command
         }
 
         @Override
-        public Result withoutQueue(BatchContext batch) {
+        public Result resultForMissingQueue(BatchContext batch) {
             return new Result.PutBack(0);
         }
     }
@@ -317,7 +317,7 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return new Result.Purged(queue.purge(batch));
         }
     }
@@ -330,11 +330,11 @@ public sealed interface Command
         public Configure {
             settings = Collections.unmodifiableMap(
                     settings.isEmpty() ? new EnumMap<>(Setting.class) : new EnumMap<>(settings));
-            for (Map.Entry<Setting, Long> each : settings.entrySet()) {
-                Setting setting = each.getKey();
-                if (each.getValue() < setting.min() || each.getValue() > setting.max()) {
+            for (Map.Entry<Setting, Long> item : settings.entrySet()) {
+                Setting setting = item.getKey();
+                if (item.getValue() < setting.min() || item.getValue() > setting.max()) {
                     throw new IllegalArgumentException("setting " + setting + " of queue " + queue + " must be from "
-                            + setting.min() + " to " + setting.max() + ", not " + each.getValue());
+                            + setting.min() + " to " + setting.max() + ", not " + item.getValue());
                 }
             }
         }
@@ -361,13 +361,13 @@ public sealed interface Command
         }
 
         /** Whether exactly the two limits are set, which is the only form that the first release supports. */
-        private boolean ofBothLimits() {
+        private boolean setsBothLimitsOnly() {
             return settings.keySet().equals(EnumSet.of(Setting.MAX_MESSAGES, Setting.MAX_BYTES));
         }
 
         @Override
         public CommandTag tag() {
-            return ofBothLimits() ? CommandTag.CONFIGURE : CommandTag.CONFIGURE_SOME;
+            return setsBothLimitsOnly() ? CommandTag.CONFIGURE : CommandTag.CONFIGURE_SOME;
         }
 
         @Override
@@ -380,8 +380,8 @@ public sealed interface Command
         }
 
         @Override
-        public void numbers(LongConsumer out) {
-            if (ofBothLimits()) {
+        public void writeNumbers(LongConsumer out) {
+            if (setsBothLimitsOnly()) {
                 settings.values().forEach(out::accept);
             } else {
                 out.accept(settings.size());
@@ -414,16 +414,16 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
-            QueueFigures.Settings then = queue.settings().with(settings);
-            boolean times = settings.containsKey(Setting.DELAY) || settings.containsKey(Setting.TIME_TO_LIVE);
-            if (times
-                    && then.expiresFirst(false, -1, -1)
+        public Result apply(QueueData queue, BatchContext batch) {
+            ReplicatedQueueStats.Settings updated = queue.settings().with(settings);
+            boolean changesTimes = settings.containsKey(Setting.DELAY) || settings.containsKey(Setting.TIME_TO_LIVE);
+            if (changesTimes
+                    && updated.expiresBeforeDelivery(false, -1, -1)
                     && batch.queues.rules().checksTimes()) {
                 return new Result.Refused(Result.Refusal.EXPIRES_FIRST);
             }
             long window = queue.setting(Setting.DEDUPLICATION_WINDOW);
-            queue.set(then);
+            queue.setSettings(updated);
             batch.sends.keys.windowChanged(queue, window, batch.time);
             return new Result.Configured();
         }
@@ -437,13 +437,13 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             batch.queues.delete(queue, batch.runs);
             return new Result.Deleted(true);
         }
 
         @Override
-        public Result withoutQueue(BatchContext batch) {
+        public Result resultForMissingQueue(BatchContext batch) {
             return new Result.Deleted(false);
         }
     }

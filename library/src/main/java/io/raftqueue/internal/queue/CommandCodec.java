@@ -37,24 +37,24 @@ import java.util.stream.Stream;
  */
 public final class CommandCodec {
     /** The format level of the first release. */
-    public static final int FIRST_LEVEL = 1;
+    public static final int LEVEL_1 = 1;
 
     /** The format level of the second release, which may also have written lower levels: see {@link InterimLevels}. */
-    public static final int SECOND_LEVEL = 5;
+    public static final int LEVEL_5 = 5;
 
     /** The format level of the third release. Everything new in that release uses this level. */
-    public static final int THIRD_LEVEL = 6;
+    public static final int LEVEL_6 = 6;
 
     /** The newest level that this release supports: that of its newest command, setting or rule. */
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),
                     Stream.of(Setting.values()).map(Setting::level))
-            .reduce(THIRD_LEVEL, Math::max);
+            .reduce(LEVEL_6, Math::max);
 
     public static final int MAX_COMMANDS = 65_536;
 
     /** The messages of a command with more than this many stay encoded when the command is decoded. */
-    static final int FEW = 64;
+    static final int EAGER_DECODE_LIMIT = 64;
 
     /** The maximum size of an encoded batch. */
     public static final int MAX_BATCH_BYTES = 64 << 20;
@@ -62,13 +62,13 @@ public final class CommandCodec {
     /** An upper bound on a batch's size beyond the sum of {@link #encodedSize(Command)} over its commands. */
     public static final int MAX_BATCH_OVERHEAD = 1 + 16 + 10 + 10 + 5 + 5;
 
-    private static final String WHAT = "command batch";
+    private static final String FORMAT_NAME = "command batch";
 
     private CommandCodec() {}
 
     /** Returns the lowest level that a batch of these commands requires. */
     public static int level(List<Command> commands) {
-        int highest = FIRST_LEVEL;
+        int highest = LEVEL_1;
         for (Command command : commands) {
             highest = Math.max(highest, command.level());
         }
@@ -111,7 +111,7 @@ public final class CommandCodec {
 
     public static CommandBatch decode(byte[] bytes) {
         WireReader in = open(bytes);
-        int level = InterimLevels.has(bytes[0]) ? SECOND_LEVEL : bytes[0];
+        int level = InterimLevels.isInterim(bytes[0]) ? LEVEL_5 : bytes[0];
         UUID node = in.getUuid();
         long epoch = in.getVarint(0, Long.MAX_VALUE, "epoch");
         long serial = in.getVarint(1, Long.MAX_VALUE, "serial");
@@ -148,12 +148,12 @@ public final class CommandCodec {
     }
 
     private static WireReader open(byte[] bytes) {
-        WireReader in = new WireReader(WHAT, bytes);
+        WireReader in = new WireReader(FORMAT_NAME, bytes);
         if (bytes.length > MAX_BATCH_BYTES) {
             throw in.malformed("longer than " + MAX_BATCH_BYTES + " bytes");
         }
         int level = in.getByte();
-        if (level < FIRST_LEVEL || level > LEVEL) {
+        if (level < LEVEL_1 || level > LEVEL) {
             throw in.malformed("level " + level + " is not read by this release");
         }
         return in;
@@ -176,7 +176,7 @@ public final class CommandCodec {
     /** Reads a nested command, which has no queue name of its own. */
     static Command readCommand(String queue, int level, WireReader in, Bodies bodies) {
         CommandTag tag = CommandTag.read(in, level);
-        if (tag == CommandTag.OF_CLIENT) { // checked before reading, because deep nesting would overflow the stack
+        if (tag == CommandTag.CLIENT_COMMAND) { // checked before reading, because deep nesting would overflow the stack
             throw in.malformed("a nested client command");
         }
         return readCommand(tag, queue, level, in, bodies);
@@ -198,7 +198,7 @@ public final class CommandCodec {
     }
 
     /** Reads a queue uid. */
-    static long uid(WireReader in) {
+    static long readUid(WireReader in) {
         return in.getVarint(1, Long.MAX_VALUE, "queue uid");
     }
 
@@ -209,8 +209,8 @@ public final class CommandCodec {
             out.putByte(command.tag().number);
             out.putString(command.queue().equals(previous) ? "" : command.queue());
             previous = command.queue();
-            command.numbers(out::putVarint);
-            command.queues(out::putString);
+            command.writeNumbers(out::putVarint);
+            command.forEachOtherQueue(out::putString);
         }
     }
 
@@ -259,8 +259,8 @@ public final class CommandCodec {
 
     private static int sizeWithName(Command command) {
         Size size = new Size();
-        command.numbers(size);
-        command.queues(name -> size.bytes += WireWriter.stringSize(name));
+        command.writeNumbers(size);
+        command.forEachOtherQueue(name -> size.bytes += WireWriter.stringSize(name));
         return 1 + WireWriter.stringSize(command.queue()) + size.bytes;
     }
 
@@ -321,7 +321,7 @@ public final class CommandCodec {
             int from = nextStart;
             nextStart = in.intAt(ends + 4 * next++);
             check(from, nextStart, in);
-            return MessageCodec.read(new WireReader(WHAT, batch, start + from, start + nextStart));
+            return MessageCodec.read(new WireReader(FORMAT_NAME, batch, start + from, start + nextStart));
         }
 
         /** Reads the next messages. Each is decoded once, so a malformed one fails here. */
@@ -332,22 +332,22 @@ public final class CommandCodec {
         /**
          * @param visitor called once per message, with its index among these messages
          */
-        List<MessageBody> next(int messages, WireReader in, ObjIntConsumer<MessageBody> each) {
+        List<MessageBody> next(int messages, WireReader in, ObjIntConsumer<MessageBody> visitor) {
             int first = next;
-            List<MessageBody> few = new ArrayList<>();
+            List<MessageBody> decoded = new ArrayList<>();
             for (int i = 0; i < messages; i++) {
                 MessageBody message = next(in);
-                each.accept(message, i);
-                if (messages <= FEW) {
-                    few.add(message);
+                visitor.accept(message, i);
+                if (messages <= EAGER_DECODE_LIMIT) {
+                    decoded.add(message);
                 }
             }
-            return messages <= FEW
-                    ? few
+            return messages <= EAGER_DECODE_LIMIT
+                    ? decoded
                     : new EncodedMessages(
                             messages,
                             i -> new WireReader(
-                                    WHAT,
+                                    FORMAT_NAME,
                                     batch,
                                     start + (first + i == 0 ? 0 : in.intAt(ends + 4 * (first + i - 1))),
                                     start + in.intAt(ends + 4 * (first + i))));

@@ -34,8 +34,8 @@ enum CommandTag {
     ACK_AND_SEND(20, 5, SendingCommand.AckAndSend::read),
     ACK_AND_SEND_TIMED(21, 5, SendingCommand.AckAndSend::readTimed),
     DELETE_DEAD(22, 6, (queue, in, bodies) -> new DeliveryCommand.Delete(queue, in.getNumber("id"), true)),
-    EXTEND_AS_SET(23, 6, DeliveryCommand.Extend::readAsSet),
-    OF_CLIENT(24, 6, ClientCommand::read);
+    EXTEND_DEFAULT(23, 6, DeliveryCommand.Extend::readWithDefaultLease),
+    CLIENT_COMMAND(24, 6, ClientCommand::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -14,11 +14,11 @@ final class Counters {
     long putBack;
     long acked;
     long redelivered;
-    long setAside;
+    long deadLettered;
     long expired;
 
     /** Returns the number of messages removed from the queue. */
-    long gone() {
+    long removed() {
         return taken + acked + purged + expired;
     }
 
@@ -28,11 +28,11 @@ final class Counters {
         out.putVarint(refused);
     }
 
-    void writeSecondLevel(WireWriter out) {
+    void writeLevel5(WireWriter out) {
         out.putVarint(putBack);
         out.putVarint(acked);
         out.putVarint(redelivered);
-        out.putVarint(setAside);
+        out.putVarint(deadLettered);
         out.putVarint(expired);
     }
 
@@ -47,11 +47,11 @@ final class Counters {
         return counters;
     }
 
-    void readSecondLevel(WireReader in, Range range) {
+    void readLevel5(WireReader in, MessageIdRange range) {
         putBack = in.getVarint(0, Long.MAX_VALUE, "put back");
         acked = in.getVarint(0, range.firstId() - 1, "acked");
         redelivered = in.getVarint(0, Long.MAX_VALUE, "redelivered");
-        setAside = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
+        deadLettered = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
         expired = in.getVarint(0, range.nextId() - 1, "expired");
     }
 }

@@ -11,30 +11,30 @@ import org.jspecify.annotations.Nullable;
 /** Commands for leases and dead letters. A leased message is redelivered unless it is acknowledged. */
 public sealed interface DeliveryCommand extends Command {
     /** The maximum number of deliveries that one command may settle. */
-    int MOST = 1_000;
+    int MAX_DELIVERIES = 1_000;
 
     /** The maximum number of dead letters that one command affects. Resubmit the command to process more. */
-    int MOST_DEAD = 10_000;
+    int MAX_DEAD_LETTERS = 10_000;
 
     /**
      * A command that settles deliveries. All of them are stale if their queue was deleted, even if it has been
      * recreated.
      */
-    sealed interface OfDeliveries extends DeliveryCommand permits Ack, Nack, Extend, SendingCommand.AckAndSend {
+    sealed interface SettleCommand extends DeliveryCommand permits Ack, Nack, Extend, SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();
 
         /** Applies the command to the queue that the deliveries came from. */
-        Result settle(Queue queue, BatchContext batch);
+        Result settle(QueueData queue, BatchContext batch);
 
         @Override
-        default Result apply(Queue queue, BatchContext batch) {
-            return queue.uid() == queueUid() ? settle(queue, batch) : withoutQueue(batch);
+        default Result apply(QueueData queue, BatchContext batch) {
+            return queue.uid() == queueUid() ? settle(queue, batch) : resultForMissingQueue(batch);
         }
 
         @Override
-        default Result withoutQueue(BatchContext batch) {
+        default Result resultForMissingQueue(BatchContext batch) {
             return new Result.Settled(
                     IntStream.range(0, deliveries().size()).boxed().toList());
         }
@@ -83,7 +83,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(max);
             out.accept(maxBytes);
             out.accept(leaseMillis);
@@ -100,14 +100,14 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
-            batch.queues.learn(secret, batch.runs);
+        public Result apply(QueueData queue, BatchContext batch) {
+            batch.queues.adoptSecret(secret, batch.runs);
             return batch.deliveries.lease(queue, this);
         }
     }
 
     /** Permanently removes messages that have been processed. */
-    record Ack(String queue, long queueUid, List<Delivery> deliveries) implements OfDeliveries {
+    record Ack(String queue, long queueUid, List<Delivery> deliveries) implements SettleCommand {
         public Ack {
             deliveries = checked(queue, deliveries);
         }
@@ -118,22 +118,22 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
-            tell(queueUid, deliveries, out);
+        public void writeNumbers(LongConsumer out) {
+            writeDeliveries(queueUid, deliveries, out);
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            return new Ack(queue, CommandCodec.uid(in), readDeliveries(in));
+            return new Ack(queue, CommandCodec.readUid(in), readDeliveries(in));
         }
 
         @Override
-        public Result settle(Queue queue, BatchContext batch) {
+        public Result settle(QueueData queue, BatchContext batch) {
             return batch.deliveries.ack(queue, this);
         }
     }
 
     /** The ways to end a delivery without an ack. */
-    enum Ending {
+    enum NackType {
         /** Processing failed: the message is redelivered after a delay, or dead-lettered after too many deliveries. */
         RETRY(1),
         /** Processing never started: the message is ready immediately, and the delivery is not counted. */
@@ -143,7 +143,7 @@ public sealed interface DeliveryCommand extends Command {
 
         private final int number;
 
-        Ending(int number) {
+        NackType(int number) {
             this.number = number;
         }
 
@@ -152,10 +152,10 @@ public sealed interface DeliveryCommand extends Command {
             return number;
         }
 
-        static Ending of(int number) {
-            for (Ending ending : values()) {
-                if (ending.number == number) {
-                    return ending;
+        static NackType of(int number) {
+            for (NackType nackType : values()) {
+                if (nackType.number == number) {
+                    return nackType;
                 }
             }
             throw new IllegalArgumentException("unknown nack type " + number);
@@ -172,10 +172,10 @@ public sealed interface DeliveryCommand extends Command {
             String queue,
             long queueUid,
             List<Delivery> deliveries,
-            Ending ending,
+            NackType nackType,
             long delayMillis,
             @Nullable MessageBody error)
-            implements OfDeliveries {
+            implements SettleCommand {
         public Nack {
             deliveries = checked(queue, deliveries);
             if (delayMillis < -1 || delayMillis > Setting.RETRY_DELAY.max()) {
@@ -190,20 +190,20 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
-            tell(queueUid, deliveries, out);
-            out.accept(ending.number());
+        public void writeNumbers(LongConsumer out) {
+            writeDeliveries(queueUid, deliveries, out);
+            out.accept(nackType.number());
             out.accept(delayMillis + 1);
             out.accept(bodies());
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            long uid = CommandCodec.uid(in);
+            long uid = CommandCodec.readUid(in);
             List<Delivery> deliveries = readDeliveries(in);
-            Ending ending = Ending.of(in.getSmallNumber("ending"));
+            NackType nackType = NackType.of(in.getSmallNumber("ending"));
             long delay = in.getNumber("delay") - 1;
             boolean hasError = in.getVarint(0, 1, "number of errors") == 1;
-            return new Nack(queue, uid, deliveries, ending, delay, hasError ? bodies.next(in) : null);
+            return new Nack(queue, uid, deliveries, nackType, delay, hasError ? bodies.next(in) : null);
         }
 
         @Override
@@ -212,7 +212,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public MessageBody body(int at) {
+        public MessageBody body(int index) {
             if (error == null) {
                 throw new IndexOutOfBoundsException("no error text in " + this);
             }
@@ -225,7 +225,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result settle(Queue queue, BatchContext batch) {
+        public Result settle(QueueData queue, BatchContext batch) {
             return batch.deliveries.nack(queue, this, batch.slot);
         }
     }
@@ -235,7 +235,7 @@ public sealed interface DeliveryCommand extends Command {
      *
      * @param leaseMillis -1 to use the queue's setting
      */
-    record Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis) implements OfDeliveries {
+    record Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis) implements SettleCommand {
         public Extend {
             deliveries = checked(queue, deliveries);
             if (leaseMillis < -1 || leaseMillis > Setting.LEASE.max()) {
@@ -246,27 +246,27 @@ public sealed interface DeliveryCommand extends Command {
 
         @Override
         public CommandTag tag() {
-            return leaseMillis < 0 ? CommandTag.EXTEND_AS_SET : CommandTag.EXTEND;
+            return leaseMillis < 0 ? CommandTag.EXTEND_DEFAULT : CommandTag.EXTEND;
         }
 
         @Override
-        public void numbers(LongConsumer out) {
-            tell(queueUid, deliveries, out);
+        public void writeNumbers(LongConsumer out) {
+            writeDeliveries(queueUid, deliveries, out);
             if (leaseMillis >= 0) {
                 out.accept(leaseMillis);
             }
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            return new Extend(queue, CommandCodec.uid(in), readDeliveries(in), in.getNumber("lease"));
+            return new Extend(queue, CommandCodec.readUid(in), readDeliveries(in), in.getNumber("lease"));
         }
 
-        static Command readAsSet(String queue, WireReader in, Bodies bodies) {
-            return new Extend(queue, CommandCodec.uid(in), readDeliveries(in), -1);
+        static Command readWithDefaultLease(String queue, WireReader in, Bodies bodies) {
+            return new Extend(queue, CommandCodec.readUid(in), readDeliveries(in), -1);
         }
 
         @Override
-        public Result settle(Queue queue, BatchContext batch) {
+        public Result settle(QueueData queue, BatchContext batch) {
             return batch.deliveries.extend(queue, this);
         }
     }
@@ -290,7 +290,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(id);
             out.accept(max);
         }
@@ -300,7 +300,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.deliveries.requeue(queue, this);
         }
     }
@@ -327,7 +327,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(id);
         }
 
@@ -336,7 +336,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.deliveries.delete(queue, this);
         }
     }
@@ -349,7 +349,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.deliveries.purgeDead(queue);
         }
     }
@@ -373,18 +373,18 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(queueUid);
             out.accept(rewritten.size());
-            for (Rewritten each : rewritten) {
-                out.accept(each.id());
-                out.accept(each.bodyQueue());
-                out.accept(each.body());
+            for (Rewritten item : rewritten) {
+                out.accept(item.id());
+                out.accept(item.bodyQueue());
+                out.accept(item.body());
             }
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            long uid = CommandCodec.uid(in);
+            long uid = CommandCodec.readUid(in);
             int count = bodies.count(in);
             List<Rewritten> rewritten = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
@@ -400,8 +400,8 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public MessageBody body(int at) {
-            return rewritten.get(at).content();
+        public MessageBody body(int index) {
+            return rewritten.get(index).content();
         }
 
         @Override
@@ -410,17 +410,17 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             if (queue.uid() == queueUid) {
                 for (int i = 0; i < rewritten.size(); i++) {
-                    Rewritten each = rewritten.get(i);
-                    if (batch.queues.rules().rewritesInPlace() && queue.rewriteOfRange(each, batch.slot + i, batch)) {
+                    Rewritten item = rewritten.get(i);
+                    if (batch.queues.rules().rewritesInPlace() && queue.rewriteInRange(item, batch.slot + i, batch)) {
                         continue;
                     }
-                    Tracked message = queue.track(each.id());
+                    TrackedMessage message = queue.track(item.id());
                     if (message != null) {
                         queue.bodies.rewrite(
-                                message, each.bodyQueue(), each.body(), batch.slot + i, batch.uids, batch.runs);
+                                message, item.bodyQueue(), item.body(), batch.slot + i, batch.uids, batch.runs);
                     }
                 }
             }
@@ -439,20 +439,20 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return new Result.Done();
         }
     }
 
     private static List<Delivery> checked(String queue, List<Delivery> deliveries) {
-        if (deliveries.isEmpty() || deliveries.size() > MOST) {
-            throw new IllegalArgumentException("a command in queue " + queue + " must cover 1 to " + MOST
+        if (deliveries.isEmpty() || deliveries.size() > MAX_DELIVERIES) {
+            throw new IllegalArgumentException("a command in queue " + queue + " must cover 1 to " + MAX_DELIVERIES
                     + " deliveries, not " + deliveries.size());
         }
         return List.copyOf(deliveries);
     }
 
-    private static void tell(long queueUid, List<Delivery> deliveries, LongConsumer out) {
+    private static void writeDeliveries(long queueUid, List<Delivery> deliveries, LongConsumer out) {
         out.accept(queueUid);
         out.accept(deliveries.size());
         for (Delivery delivery : deliveries) {
@@ -462,7 +462,7 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     private static List<Delivery> readDeliveries(WireReader in) {
-        int count = in.getCount(1, MOST, 2, "number of deliveries");
+        int count = in.getCount(1, MAX_DELIVERIES, 2, "number of deliveries");
         List<Delivery> deliveries = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             deliveries.add(Delivery.read(in));

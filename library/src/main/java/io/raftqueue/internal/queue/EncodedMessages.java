@@ -1,6 +1,6 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.queue.SendingCommand.Sending;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
     }
 
     /** The messages together with their delays and TTLs. */
-    static final class WithTimes extends AbstractList<Sending> implements RandomAccess {
+    static final class WithTimes extends AbstractList<OutgoingMessage> implements RandomAccess {
         final EncodedMessages messages;
         /** Pairs of delay and TTL, one pair per message. */
         private final long[] times;
@@ -73,8 +73,8 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         }
 
         @Override
-        public Sending get(int at) {
-            return new Sending(messages.get(at), delayMillis(at), timeToLiveMillis(at));
+        public OutgoingMessage get(int at) {
+            return new OutgoingMessage(messages.get(at), delayMillis(at), timeToLiveMillis(at));
         }
     }
 
@@ -84,7 +84,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         private long[] times = new long[16];
         private boolean plain = true;
 
-        public void add(Sending sending) {
+        public void add(OutgoingMessage sending) {
             MessageBody message = sending.message();
             plain &= message.key() == null
                     && message.group() == null
@@ -107,7 +107,7 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
          * Builds the command that sends the collected messages, at least one, to the queue. Do not add messages
          * afterwards.
          */
-        public Command to(String queue) {
+        public Command toCommand(String queue) {
             var messages = new EncodedMessages(encoded.size(), at -> new WireReader("message", encoded.get(at)));
             return plain
                     ? new Command.SendAll(queue, messages)

@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages of one group, excluding dead letters. At most one of them is available at a time. */
 final class Group {
-    private final TreeMap<Long, Tracked> living = new TreeMap<>();
+    private final TreeMap<Long, TrackedMessage> messages = new TreeMap<>();
     private int leased;
 
     /** The message that {@link TrackedMessages} lists as available. */
     @Nullable
-    Tracked ready;
+    TrackedMessage ready;
 
     /**
      * Returns the hash of a group name for {@link TrackedMessage#group}, or 0 for no group. A collision is harmless:
      * the two groups would merely wait for each other.
      */
-    static long mark(@Nullable String name) {
+    static long hash(@Nullable String name) {
         return name == null
                 ? 0
                 : 1
@@ -27,24 +27,24 @@ final class Group {
                                 .getMostSignificantBits();
     }
 
-    void add(Tracked message) {
-        living.put(message.id, message);
+    void add(TrackedMessage message) {
+        messages.put(message.id, message);
         leased += message.state == StoredState.LEASED ? 1 : 0;
     }
 
-    void remove(Tracked message) {
-        living.remove(message.id);
+    void remove(TrackedMessage message) {
+        messages.remove(message.id);
         leased -= message.state == StoredState.LEASED ? 1 : 0;
     }
 
     boolean isEmpty() {
-        return living.isEmpty();
+        return messages.isEmpty();
     }
 
     /** Returns the oldest message, or null if it is delayed or any message in the group is leased. */
     @Nullable
-    Tracked next() {
-        Map.Entry<Long, Tracked> first = living.firstEntry();
+    TrackedMessage next() {
+        Map.Entry<Long, TrackedMessage> first = messages.firstEntry();
         return first != null && leased == 0 && first.getValue().state == StoredState.READY ? first.getValue() : null;
     }
 }

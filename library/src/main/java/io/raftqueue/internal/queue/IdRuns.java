@@ -26,7 +26,7 @@ final class IdRuns {
     }
 
     /** Returns the number of ids in the set that are smaller than {@code id}. */
-    long before(long id) {
+    long countBelow(long id) {
         long before = 0;
         for (Map.Entry<Long, Long> run : ends.headMap(id).entrySet()) {
             before += Math.min(id, run.getValue()) - run.getKey();
@@ -35,24 +35,24 @@ final class IdRuns {
     }
 
     /** Returns the smallest id at or after {@code id} that is not in the set. */
-    long passed(long id) {
+    long nextAbsent(long id) {
         Map.Entry<Long, Long> run = ends.floorEntry(id);
         return run == null ? id : Math.max(id, run.getValue());
     }
 
     /** Returns the smallest id at or after {@code id} that is in the set, or {@link Long#MAX_VALUE}. */
-    long next(long id) {
+    long nextPresent(long id) {
         Long run = ends.ceilingKey(id);
-        return passed(id) > id ? id : run == null ? Long.MAX_VALUE : run;
+        return nextAbsent(id) > id ? id : run == null ? Long.MAX_VALUE : run;
     }
 
     /** Adds {@code number} consecutive ids starting at {@code id}. None may be in the set already. */
     void add(long id, long number) {
         Map.Entry<Long, Long> before = ends.lowerEntry(id);
-        Long behind = ends.remove(id + number);
+        Long followingEnd = ends.remove(id + number);
         ends.put(
                 before != null && before.getValue() == id ? before.getKey() : id,
-                behind == null ? id + number : behind);
+                followingEnd == null ? id + number : followingEnd);
         count += number;
     }
 

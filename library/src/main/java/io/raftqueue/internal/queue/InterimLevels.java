@@ -13,9 +13,9 @@ import java.util.List;
  * too.
  */
 final class InterimLevels {
-    private static final int MOST_SETTLED = 65_536;
+    private static final int MAX_SETTLED = 65_536;
 
-    private record Ack(long queue, long id, long entry, long mark, List<Long> sent) {}
+    private record Ack(long queue, long id, long entry, long fingerprint, List<Long> sent) {}
 
     private final SettledDeliveries settled;
     private final List<Ack> acks = new ArrayList<>();
@@ -25,8 +25,8 @@ final class InterimLevels {
     }
 
     /** Whether this is one of the interim levels. */
-    static boolean has(int level) {
-        return level > CommandCodec.FIRST_LEVEL && level < CommandCodec.SECOND_LEVEL;
+    static boolean isInterim(int level) {
+        return level > CommandCodec.LEVEL_1 && level < CommandCodec.LEVEL_5;
     }
 
     /**
@@ -39,8 +39,8 @@ final class InterimLevels {
             long queue = in.getVarint(1, Long.MAX_VALUE, "queue uid");
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
-            long mark = in.getLong();
-            int sends = in.getCount(1, SendingCommand.AckAndSend.MOST_SENDS, 1, "number of sends");
+            long fingerprint = in.getLong();
+            int sends = in.getCount(1, SendingCommand.AckAndSend.MAX_SENDS, 1, "number of sends");
             List<Long> sent = new ArrayList<>(sends);
             for (int j = 0; j < sends; j++) {
                 sent.add(in.getVarint(1, Long.MAX_VALUE, "id"));
@@ -48,7 +48,7 @@ final class InterimLevels {
             if (level > 2) {
                 in.getNumber("time of an ack");
             }
-            acks.add(new Ack(queue, id, entry, mark, sent));
+            acks.add(new Ack(queue, id, entry, fingerprint, sent));
         }
     }
 
@@ -57,8 +57,8 @@ final class InterimLevels {
      * signed entry.
      */
     void readSettled(WireReader in, long queue) {
-        settled.begin(queue, in.getNumber("newest evicted delivery"));
-        int count = in.getCount(0, MOST_SETTLED, 2, "number of settled deliveries");
+        settled.register(queue, in.getNumber("newest evicted delivery"));
+        int count = in.getCount(0, MAX_SETTLED, 2, "number of settled deliveries");
         for (int i = 0; i < count; i++) {
             settled.add(queue, in.getVarint(1, Long.MAX_VALUE, "id"), in.getSigned(), 0, List.of());
         }
@@ -68,7 +68,7 @@ final class InterimLevels {
      * Adds the acks with sends. Called after all queues are read, so that these records supersede the plain ones for
      * the same deliveries.
      */
-    void end() {
-        acks.forEach(ack -> settled.add(ack.queue(), ack.id(), ack.entry(), ack.mark(), ack.sent()));
+    void finish() {
+        acks.forEach(ack -> settled.add(ack.queue(), ack.id(), ack.entry(), ack.fingerprint(), ack.sent()));
     }
 }

@@ -6,11 +6,11 @@ import java.util.UUID;
 
 /** A table of idempotency keys, indexed by key hash and by time. */
 final class KeyTable {
-    private final KeyPlaces places;
-    final SortedPlaces byMark;
+    private final KeyArena arena;
+    final SortedSlots byHash;
 
     /** Sorted by time, then by hash. */
-    final SortedPlaces byTime;
+    final SortedSlots byTime;
 
     private int size;
 
@@ -18,14 +18,14 @@ final class KeyTable {
      * Keys with a time up to this one stay expired, even if the window grows. Starts at -1 because a key may have time
      * 0.
      */
-    long over = -1;
+    long expiredUpTo = -1;
 
-    KeyTable(KeyPlaces places) {
-        this.places = places;
-        byMark = new SortedPlaces(places::compareMarks);
-        byTime = new SortedPlaces((place, other) -> {
-            int first = Long.compare(places.get(place, KeyPlaces.TIME), places.get(other, KeyPlaces.TIME));
-            return first != 0 ? first : places.compareMarks(place, other);
+    KeyTable(KeyArena arena) {
+        this.arena = arena;
+        byHash = new SortedSlots(arena::compareHashes);
+        byTime = new SortedSlots((slot, other) -> {
+            int first = Long.compare(arena.get(slot, KeyArena.TIME), arena.get(other, KeyArena.TIME));
+            return first != 0 ? first : arena.compareHashes(slot, other);
         });
     }
 
@@ -34,25 +34,25 @@ final class KeyTable {
     }
 
     /** Returns the slot with this hash, or -1. */
-    int find(UUID mark) {
-        write(KeyPlaces.WANTED, mark);
-        return byMark.find(KeyPlaces.WANTED);
+    int find(UUID hash) {
+        write(KeyArena.SEARCH_SLOT, hash);
+        return byHash.find(KeyArena.SEARCH_SLOT);
     }
 
-    private void write(int place, UUID mark) {
-        places.set(place, KeyPlaces.HIGH, mark.getMostSignificantBits());
-        places.set(place, KeyPlaces.LOW, mark.getLeastSignificantBits());
+    private void write(int slot, UUID hash) {
+        arena.set(slot, KeyArena.HIGH, hash.getMostSignificantBits());
+        arena.set(slot, KeyArena.LOW, hash.getLeastSignificantBits());
     }
 
     /** Adds a hash that is not in the table. */
-    void add(UUID mark, long id, long content, long time) {
-        int place = places.take();
-        write(place, mark);
-        places.set(place, KeyPlaces.ID, id);
-        places.set(place, KeyPlaces.CONTENT, content);
-        places.set(place, KeyPlaces.TIME, time);
-        byMark.add(place);
-        byTime.add(place);
+    void add(UUID hash, long id, long content, long time) {
+        int slot = arena.allocate();
+        write(slot, hash);
+        arena.set(slot, KeyArena.ID, id);
+        arena.set(slot, KeyArena.CONTENT, content);
+        arena.set(slot, KeyArena.TIME, time);
+        byHash.add(slot);
+        byTime.add(slot);
         size++;
     }
 
@@ -61,45 +61,45 @@ final class KeyTable {
         return byTime.first();
     }
 
-    void remove(int place) {
-        byMark.remove(place);
-        byTime.remove(place);
-        places.free(place);
+    void remove(int slot) {
+        byHash.remove(slot);
+        byTime.remove(slot);
+        arena.free(slot);
         size--;
     }
 
     /** Frees all slots. The table must not be used afterwards. */
     void drop() {
-        places.free(byMark);
+        arena.free(byHash);
     }
 
     void write(WireWriter out) {
         out.putVarint(size);
-        byMark.forEach(place -> {
-            out.putLong(places.get(place, KeyPlaces.HIGH));
-            out.putLong(places.get(place, KeyPlaces.LOW));
-            out.putVarint(places.get(place, KeyPlaces.ID));
-            out.putLong(places.get(place, KeyPlaces.CONTENT));
-            out.putVarint(places.get(place, KeyPlaces.TIME));
+        byHash.forEach(slot -> {
+            out.putLong(arena.get(slot, KeyArena.HIGH));
+            out.putLong(arena.get(slot, KeyArena.LOW));
+            out.putVarint(arena.get(slot, KeyArena.ID));
+            out.putLong(arena.get(slot, KeyArena.CONTENT));
+            out.putVarint(arena.get(slot, KeyArena.TIME));
         });
     }
 
     /**
      * @param minCount the minimum number of keys allowed
      */
-    static KeyTable read(WireReader in, KeyPlaces places, int least, int most) {
-        KeyTable table = new KeyTable(places);
-        int count = in.getCount(least, most, 26, "number of keys");
+    static KeyTable read(WireReader in, KeyArena arena, int minCount, int maxCount) {
+        KeyTable table = new KeyTable(arena);
+        int count = in.getCount(minCount, maxCount, 26, "number of keys");
         UUID previous = null;
         for (int i = 0; i < count; i++) {
-            UUID mark = in.getUuid();
-            if (previous != null && mark.compareTo(previous) <= 0) {
+            UUID hash = in.getUuid();
+            if (previous != null && hash.compareTo(previous) <= 0) {
                 throw in.malformed("keys out of order");
             }
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long content = in.getLong();
-            table.add(mark, id, content, in.getVarint(0, Long.MAX_VALUE, "time of a key"));
-            previous = mark;
+            table.add(hash, id, content, in.getVarint(0, Long.MAX_VALUE, "time of a key"));
+            previous = hash;
         }
         return table;
     }

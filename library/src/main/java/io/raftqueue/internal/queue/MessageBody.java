@@ -43,7 +43,7 @@ public record MessageBody(
     }
 
     /** Whether this is a W3C trace context or baggage header, which may differ when a send is retried. */
-    public static boolean isTrace(String header) {
+    public static boolean isTraceHeader(String header) {
         return switch (header) {
             case "traceparent", "tracestate", "baggage" -> true;
             default -> false;
@@ -56,25 +56,25 @@ public record MessageBody(
      * @param seed the hash of the preceding contents, or 0 for the first
      * @param includeTraceHeaders whether trace headers are included
      */
-    long mark(long before, boolean traces) {
-        long mark = mark(before ^ 0xcbf29ce484222325L, payload);
-        mark = mark(mark, contentType.getBytes(StandardCharsets.UTF_8));
+    long fingerprint(long seed, boolean includeTraceHeaders) {
+        long fingerprint = fingerprint(seed ^ 0xcbf29ce484222325L, payload);
+        fingerprint = fingerprint(fingerprint, contentType.getBytes(StandardCharsets.UTF_8));
         for (Map.Entry<String, String> header : headers.entrySet()) {
-            if (traces || !isTrace(header.getKey())) {
-                mark = mark(mark, header.getKey().getBytes(StandardCharsets.UTF_8));
-                mark = mark(mark, header.getValue().getBytes(StandardCharsets.UTF_8));
+            if (includeTraceHeaders || !isTraceHeader(header.getKey())) {
+                fingerprint = fingerprint(fingerprint, header.getKey().getBytes(StandardCharsets.UTF_8));
+                fingerprint = fingerprint(fingerprint, header.getValue().getBytes(StandardCharsets.UTF_8));
             }
         }
-        return mark;
+        return fingerprint;
     }
 
     /** Includes the length, so that moving bytes from one field to the next changes the hash. */
-    private static long mark(long before, byte[] bytes) {
-        long mark = (before ^ bytes.length) * 0x100000001b3L;
+    private static long fingerprint(long seed, byte[] bytes) {
+        long fingerprint = (seed ^ bytes.length) * 0x100000001b3L;
         for (byte b : bytes) {
-            mark = (mark ^ (b & 0xFF)) * 0x100000001b3L;
+            fingerprint = (fingerprint ^ (b & 0xFF)) * 0x100000001b3L;
         }
-        return mark;
+        return fingerprint;
     }
 
     @Override
@@ -99,7 +99,7 @@ public record MessageBody(
     }
 
     /** Rejects unpaired surrogates, which UTF-8 encoding would silently replace. */
-    private static void requireUnicode(String what, String text) {
+    private static void requireUnicode(String field, String text) {
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (Character.isSurrogate(c)) {
@@ -107,7 +107,7 @@ public record MessageBody(
                         || i + 1 == text.length()
                         || !Character.isLowSurrogate(text.charAt(i + 1))) {
                     throw new IllegalArgumentException(
-                            what + " is not Unicode text: unpaired surrogate at character " + i);
+                            field + " is not Unicode text: unpaired surrogate at character " + i);
                 }
                 i++;
             }

@@ -32,7 +32,7 @@ final class MovedBodies {
      * Returns how many ids starting at {@code id} have contiguous bodies; {@link Long#MAX_VALUE} if no later body was
      * moved.
      */
-    long together(long id) {
+    long contiguousCount(long id) {
         Map.Entry<Long, Run> run = runs.floorEntry(id);
         if (run != null && id < end(run)) {
             return end(run) - id;
@@ -42,7 +42,7 @@ final class MovedBodies {
     }
 
     /** Records that the message's body was rewritten under a new number. */
-    void moved(long id, long body) {
+    void recordMove(long id, long body) {
         Map.Entry<Long, Run> run = runs.floorEntry(id);
         if (run != null && id < end(run)) { // moved before: split the run
             Run whole = run.getValue();
@@ -67,11 +67,11 @@ final class MovedBodies {
     }
 
     /** Discards the entries before this id, whose messages have all been removed. */
-    void passed(long firstId) {
+    void removeBefore(long firstId) {
         while (!runs.isEmpty() && runs.firstKey() < firstId) {
             Map.Entry<Long, Run> run = runs.pollFirstEntry();
-            long left = firstId - run.getKey();
-            put(firstId, run.getValue().count() - left, run.getValue().body() + left);
+            long removed = firstId - run.getKey();
+            put(firstId, run.getValue().count() - removed, run.getValue().body() + removed);
         }
     }
 
@@ -93,14 +93,14 @@ final class MovedBodies {
     /**
      * @param secondary the body queue that holds the moved bodies
      */
-    void read(WireReader in, long firstId, long nextId, LaterBodies later) {
+    void read(WireReader in, long firstId, long nextId, SecondaryBodies secondary) {
         int count = in.getCount(0, Integer.MAX_VALUE, 3, "number of runs of moved bodies");
         long previous = firstId;
         for (int i = 0; i < count; i++) {
             long id = previous + in.getVarint(0, nextId - previous, "distance of a moved body");
             long length = 1 + in.getVarint(0, nextId - id, "length of a run of moved bodies");
-            long body = later.readBody(in);
-            if (id + length > nextId || body + length > later.next()) {
+            long body = secondary.readBody(in);
+            if (id + length > nextId || body + length > secondary.next()) {
                 throw in.malformed("moved bodies beyond the last one");
             }
             runs.put(id, new Run(length, body));

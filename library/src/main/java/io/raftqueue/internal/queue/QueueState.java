@@ -37,13 +37,13 @@ public final class QueueState {
     /**
      * The number of batch results cached per session, and so the number of batches that a member may have in flight.
      */
-    public static final int KEPT_ANSWERS = 16;
+    public static final int MAX_CACHED_RESULTS = 16;
 
     /** The maximum bytes of cached results per session. The newest batch's results are kept regardless of size. */
-    public static final int KEPT_ANSWER_BYTES = 64 << 10;
+    public static final int MAX_CACHED_RESULT_BYTES = 64 << 10;
 
     /** The longest leaderless period that is credited to the wall clock. Equal to the maximum message delay. */
-    private static final long MOST_AWAY_MILLIS = Setting.DELAY.max();
+    private static final long MAX_DOWNTIME_MILLIS = Setting.DELAY.max();
 
     private final SortedSet<UUID> members;
     private final SortedMap<UUID, Session> sessions;
@@ -52,7 +52,7 @@ public final class QueueState {
     private long time;
 
     /** The offset of the cluster wall clock from cluster time, in milliseconds. */
-    private long calendarAhead;
+    private long wallClockOffset;
 
     public QueueState() {
         this(DEFAULT_MAX_QUEUES);
@@ -67,19 +67,19 @@ public final class QueueState {
     }
 
     QueueState(int maxQueues, IntFunction<Rules> byLevel) {
-        this(0, 0, 0, new TreeSet<>(), new TreeMap<>(), new Queues(maxQueues, CommandCodec.FIRST_LEVEL, byLevel));
+        this(0, 0, 0, new TreeSet<>(), new TreeMap<>(), new Queues(maxQueues, CommandCodec.LEVEL_1, byLevel));
     }
 
     QueueState(
             long appliedIndex,
             long time,
-            long calendarAhead,
+            long wallClockOffset,
             SortedSet<UUID> members,
             SortedMap<UUID, Session> sessions,
             Queues queues) {
         this.appliedIndex = appliedIndex;
         this.time = time;
-        this.calendarAhead = calendarAhead;
+        this.wallClockOffset = wallClockOffset;
         this.members = members;
         this.sessions = sessions;
         this.queues = queues;
@@ -99,8 +99,8 @@ public final class QueueState {
      * Returns the offset of the cluster wall clock from cluster time, in milliseconds: the total time spent without a
      * leader.
      */
-    public long calendarAhead() {
-        return calendarAhead;
+    public long wallClockOffset() {
+        return wallClockOffset;
     }
 
     /**
@@ -110,14 +110,14 @@ public final class QueueState {
      * @param offset the new offset from cluster time, in milliseconds; the wall clock never moves backwards, and
      *     advances by at most {@link #MAX_DOWNTIME_MILLIS}
      */
-    public void moveCalendar(long ahead) {
-        long passed = Math.min(ahead - calendarAhead, MOST_AWAY_MILLIS);
-        if (queues.level() < CommandCodec.THIRD_LEVEL) {
-            queues.reach(CommandCodec.THIRD_LEVEL);
+    public void advanceWallClock(long offset) {
+        long elapsed = Math.min(offset - wallClockOffset, MAX_DOWNTIME_MILLIS);
+        if (queues.level() < CommandCodec.LEVEL_6) {
+            queues.upgradeTo(CommandCodec.LEVEL_6);
         }
-        if (passed > 0) {
-            calendarAhead += passed;
-            queues.all().forEach(queue -> queue.tracked.prolongLeases(passed));
+        if (elapsed > 0) {
+            wallClockOffset += elapsed;
+            queues.all().forEach(queue -> queue.tracked.extendLeases(elapsed));
         }
     }
 
@@ -126,8 +126,8 @@ public final class QueueState {
      * hold ids and receipts from that period. New messages and queues therefore get ids far above any issued before,
      * and old receipts become invalid. Existing messages keep their ids.
      */
-    public void restored() {
-        queues.restored(time);
+    public void onRestoredFromBackup() {
+        queues.onRestoredFromBackup(time);
     }
 
     /** Returns the highest format level applied so far: see {@link CommandBatch#level}. */
@@ -142,7 +142,7 @@ public final class QueueState {
                     + appliedIndex + ": each entry may be applied once only");
         }
         appliedIndex = index;
-        time = Math.max(time, entryTime + calendarAhead);
+        time = Math.max(time, entryTime + wallClockOffset);
     }
 
     /**
@@ -154,26 +154,26 @@ public final class QueueState {
     public Outcome apply(long index, long entryTime, CommandBatch batch, Changes changes) {
         advance(index, entryTime);
         Session session = sessions.get(batch.node());
-        Outcome refusal = refusal(session, batch);
-        if (refusal != null) {
-            return refusal;
+        Outcome rejection = checkSequence(session, batch);
+        if (rejection != null) {
+            return rejection;
         }
         if (session == null) {
             session = new Session(batch.epoch());
             sessions.put(batch.node(), session);
         } else if (session.epoch() != batch.epoch()) {
-            session.begin(batch.epoch());
+            session.startEpoch(batch.epoch());
         }
         if (batch.level() > queues.level()) {
-            queues.reach(batch.level());
+            queues.upgradeTo(batch.level());
         }
         List<Result> results = queues.apply(index, time, batch, changes);
-        session.answered(batch.serial(), results);
+        session.recordResults(batch.serial(), results);
         return new Outcome.Applied(results);
     }
 
     /** Returns why the batch must not be applied, or null if it is the next in sequence. */
-    private @Nullable Outcome refusal(@Nullable Session session, CommandBatch batch) {
+    private @Nullable Outcome checkSequence(@Nullable Session session, CommandBatch batch) {
         if (!members.isEmpty() && !members.contains(batch.node())) {
             return new Outcome.Fenced(-1);
         }
@@ -185,7 +185,7 @@ public final class QueueState {
             return new Outcome.Gap(last + 1);
         }
         if (session != null && batch.serial() <= last) {
-            return new Outcome.Duplicate(session.answer(batch.serial()));
+            return new Outcome.Duplicate(session.resultsFor(batch.serial()));
         }
         return null;
     }
@@ -205,7 +205,7 @@ public final class QueueState {
         for (UUID node : members.isEmpty() ? List.copyOf(sessions.keySet()) : removed) {
             Session session = sessions.get(node);
             if (session != null && !incarnations.contains(node)) {
-                session.begin(session.epoch() + 1);
+                session.startEpoch(session.epoch() + 1);
             }
         }
         members.clear();
@@ -213,9 +213,9 @@ public final class QueueState {
     }
 
     /** Returns the results of a batch, or null if it was not applied or its results are no longer cached. */
-    public @Nullable List<Result> answers(UUID node, long epoch, long serial) {
+    public @Nullable List<Result> cachedResults(UUID node, long epoch, long serial) {
         Session session = sessions.get(node);
-        return session == null || session.epoch() != epoch ? null : session.answer(serial);
+        return session == null || session.epoch() != epoch ? null : session.resultsFor(serial);
     }
 
     /**
@@ -223,15 +223,15 @@ public final class QueueState {
      * deliveries can still be settled: others may have been redelivered and acknowledged, and the log may have moved
      * their bodies.
      */
-    public Result asOfNow(Result kept) {
-        return queues.asOfNow(kept);
+    public Result revalidate(Result cached) {
+        return queues.revalidate(cached);
     }
 
     /** Returns the takes among the node's cached results. The node may not have read their bodies yet. */
-    public List<Result.Taken> keptTakes(UUID node) {
+    public List<Result.Taken> cachedTakes(UUID node) {
         Session session = sessions.get(node);
         List<Result.Taken> takes = new ArrayList<>();
-        for (Result result : session == null ? List.<Result>of() : session.keptResults()) {
+        for (Result result : session == null ? List.<Result>of() : session.cachedResults()) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
                 takes.add(taken);
             }
@@ -252,37 +252,37 @@ public final class QueueState {
     }
 
     /** Returns the stats of a queue, or null if it does not exist. */
-    public @Nullable QueueFigures figures(String queue) {
-        Queue found = queues.find(queue);
-        return found == null ? null : found.figures();
+    public @Nullable ReplicatedQueueStats stats(String queue) {
+        QueueData found = queues.find(queue);
+        return found == null ? null : found.stats();
     }
 
     /** Returns the number of tracked messages. Each costs heap, and time in {@link #snapshot} and {@link #hash}. */
-    public long tracked() {
-        return queues.all().stream().mapToLong(queue -> queue.tracked.all()).sum();
+    public long trackedCount() {
+        return queues.all().stream().mapToLong(queue -> queue.tracked.size()).sum();
     }
 
     /** Returns the number of message groups. */
-    public long groups() {
+    public long groupCount() {
         return queues.all().stream().mapToLong(queue -> queue.tracked.groups()).sum();
     }
 
     /** Returns the number of dead letters. */
-    public long dead() {
-        return queues.dead();
+    public long deadLetterCount() {
+        return queues.deadLetterCount();
     }
 
     /**
      * Returns the number of records of idempotency keys, settled deliveries and recent takes. Each costs as much
      * snapshot time as a tracked message.
      */
-    public int keys() {
-        return queues.keys();
+    public int recordCount() {
+        return queues.recordCount();
     }
 
     /** Returns the stats of all queues, sorted by name. */
-    public List<QueueFigures> allFigures() {
-        return queues.all().stream().map(Queue::figures).toList();
+    public List<ReplicatedQueueStats> allStats() {
+        return queues.all().stream().map(QueueData::stats).toList();
     }
 
     /** Returns up to {@code limit} ready messages, in id order starting at {@code fromId}. */
@@ -292,7 +292,7 @@ public final class QueueState {
 
     /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
     public List<StoredMessage> messages(String queue, Set<StoredState> states, long fromId, int limit) {
-        Queue found = queues.find(queue);
+        QueueData found = queues.find(queue);
         return found == null ? List.of() : found.messages(states, fromId, limit);
     }
 
@@ -300,8 +300,8 @@ public final class QueueState {
      * Returns a queue with a lease or delay that is due by the given time, or null. The expiry takes effect with the
      * next batch.
      */
-    public @Nullable String due(long clusterTime) {
-        Queue due = queues.due(clusterTime);
+    public @Nullable String findDueQueue(long clusterTime) {
+        QueueData due = queues.findDueQueue(clusterTime);
         return due == null ? null : due.name();
     }
 
@@ -315,7 +315,7 @@ public final class QueueState {
      * queues together pin fewer than {@code deadBytes}. A queue qualifies only if its dead bytes are at least the size
      * of its tracked messages; otherwise it would be rewritten repeatedly.
      */
-    public @Nullable PinningBodies pinning(long deadBytes, int most) {
+    public @Nullable PinningBodies findPinningBodies(long deadBytes, int limit) {
         long all = queues.all().stream()
                 .mapToLong(queue -> queue.bodies.deadBytes())
                 .sum();
@@ -324,10 +324,10 @@ public final class QueueState {
         }
         return queues.all().stream()
                 .filter(queue -> queue.bodies.deadBytes()
-                        >= Math.max(1, BodyQueue.inLog(queue.tracked.all(), queue.tracked.livingBytes())))
-                .sorted(Comparator.comparingLong((Queue queue) -> queue.bodies.deadBytes())
+                        >= Math.max(1, BodyQueue.estimatedLogBytes(queue.tracked.size(), queue.tracked.liveBytes())))
+                .sorted(Comparator.comparingLong((QueueData queue) -> queue.bodies.deadBytes())
                         .reversed())
-                .map(queue -> queue.bodies.pinning(queue, most))
+                .map(queue -> queue.bodies.findPinningBodies(queue, limit))
                 .filter(found -> !found.bodies().isEmpty())
                 .findFirst()
                 .orElse(null);

@@ -19,10 +19,10 @@ final class Queues {
      * The ids skipped on a restore: more than a queue issues between two backups. JavaScript represents integers
      * exactly up to 2^53, which allows two million restores.
      */
-    private static final long LOST_IDS = 1L << 32;
+    private static final long RESTORE_ID_GAP = 1L << 32;
 
     /** Sorted, so that every member iterates over the queues in the same order. */
-    private final TreeMap<String, Queue> byName = new TreeMap<>();
+    private final TreeMap<String, QueueData> byName = new TreeMap<>();
 
     private int maxQueues;
 
@@ -45,12 +45,12 @@ final class Queues {
     /** Empty at level 1, like the fields below. */
     SettledDeliveries settled = new SettledDeliveries();
 
-    LastTaken lastTaken;
+    RecentTakes recentTakes;
 
     /** Empty before level 6. */
     ClientSessions clients = new ClientSessions();
 
-    final StretchBudget stretches = new StretchBudget();
+    final BucketBudget bucketBudget = new BucketBudget();
 
     private SendRules sends = new SendRules(this);
 
@@ -61,7 +61,7 @@ final class Queues {
     private long nothingDueBefore;
 
     /** The queues changed by the current batch. */
-    final Set<Queue> touched = new LinkedHashSet<>();
+    final Set<QueueData> touched = new LinkedHashSet<>();
 
     /**
      * @param byLevel {@link Rules#of}, except in tests
@@ -71,8 +71,8 @@ final class Queues {
         this.level = level;
         this.byLevel = byLevel;
         this.rules = byLevel.apply(level);
-        this.lastTaken = new LastTaken(rules);
-        this.stretches.shared = rules.sharesStretches();
+        this.recentTakes = new RecentTakes(rules);
+        this.bucketBudget.shared = rules.sharesBucketBudget();
     }
 
     long secret() {
@@ -88,17 +88,17 @@ final class Queues {
     }
 
     /** Switches to the rules of a higher level. */
-    void reach(int newLevel) {
-        if (level == CommandCodec.FIRST_LEVEL) {
-            byName.values().forEach(Queue::secondLevel);
+    void upgradeTo(int newLevel) {
+        if (level == CommandCodec.LEVEL_1) {
+            byName.values().forEach(QueueData::upgradeToLevel5);
         }
-        if (level < CommandCodec.THIRD_LEVEL && newLevel >= CommandCodec.THIRD_LEVEL) {
-            byName.values().forEach(queue -> queue.thirdLevel(byLevel.apply(newLevel)));
+        if (level < CommandCodec.LEVEL_6 && newLevel >= CommandCodec.LEVEL_6) {
+            byName.values().forEach(queue -> queue.upgradeToLevel6(byLevel.apply(newLevel)));
         }
         level = newLevel;
         rules = byLevel.apply(level);
-        lastTaken = lastTaken.by(rules);
-        stretches.shared = rules.sharesStretches();
+        recentTakes = recentTakes.withRules(rules);
+        bucketBudget.shared = rules.sharesBucketBudget();
     }
 
     long nextUid() {
@@ -106,25 +106,25 @@ final class Queues {
     }
 
     @Nullable
-    Queue find(String name) {
+    QueueData find(String name) {
         return byName.get(name);
     }
 
-    Collection<Queue> all() {
+    Collection<QueueData> all() {
         return byName.values();
     }
 
     /** Returns the number of dead letters in all queues. */
-    long dead() {
+    long deadLetterCount() {
         long dead = 0;
-        for (Queue queue : byName.values()) {
+        for (QueueData queue : byName.values()) {
             dead += queue.tracked.dead();
         }
         return dead;
     }
 
-    int keys() {
-        return sends.keys.size() + settled.size() + lastTaken.size();
+    int recordCount() {
+        return sends.keys.size() + settled.size() + recentTakes.size();
     }
 
     /** Applies a batch, and returns the results of its commands in order. */
@@ -138,64 +138,67 @@ final class Queues {
                 batch.node(),
                 uids,
                 runs,
-                this::dead,
-                rules.limits().ending());
+                this::deadLetterCount,
+                rules.limits().maxExpirations());
         var context = new BatchContext(this, sends, deliveries, runs, uids, time);
         if (time >= nothingDueBefore) {
-            pass(index, time, deliveries);
+            processDue(index, time, deliveries);
         }
         for (Command command : batch.commands()) {
-            results.add(command instanceof ClientCommand ofClient ? once(ofClient, context) : apply(command, context));
+            results.add(
+                    command instanceof ClientCommand clientCommand
+                            ? applyOnce(clientCommand, context)
+                            : apply(command, context));
             context.slot += command.bodies();
         }
         runs.flush();
-        tellFigures(changes);
+        publishStats(changes);
         return results;
     }
 
     private Result apply(Command command, BatchContext context) {
-        Queue queue = byName.get(command.queue());
+        QueueData queue = byName.get(command.queue());
         if (queue == null && command.createsQueue()) {
             queue = create(command.queue());
         }
         if (queue == null) {
-            return withoutQueue(command, context);
+            return resultForMissingQueue(command, context);
         }
         touched.add(queue);
         return command.apply(queue, context);
     }
 
     /** Applies a client command, or returns its original result if it is a retry. */
-    private Result once(ClientCommand command, BatchContext context) {
-        Result first = clients.answer(command);
+    private Result applyOnce(ClientCommand command, BatchContext context) {
+        Result first = clients.previousResult(command);
         if (first != null) {
-            return asOfNow(first);
+            return revalidate(first);
         }
         Result result = apply(command.command(), context);
-        clients.answered(command, result);
+        clients.recordResult(command, result);
         return result;
     }
 
     /** See {@link QueueState#revalidate}. */
-    Result asOfNow(Result kept) {
-        if (!(kept instanceof Result.Leased leased) || leased.count() == 0) {
-            return kept;
+    Result revalidate(Result cached) {
+        if (!(cached instanceof Result.Leased leased) || leased.count() == 0) {
+            return cached;
         }
         return byName.values().stream()
                 .filter(queue -> queue.uid() == leased.queueUid())
                 .findFirst()
-                .map(queue -> DeliveryRules.open(queue, leased))
-                .orElseGet(() -> DeliveryRules.none(leased.queueUid()));
+                .map(queue -> DeliveryRules.stillOpen(queue, leased))
+                .orElseGet(() -> DeliveryRules.emptyLease(leased.queueUid()));
     }
 
-    private static Result withoutQueue(Command command, BatchContext context) {
+    private static Result resultForMissingQueue(Command command, BatchContext context) {
         return command.createsQueue()
                 ? new Result.Refused(Result.Refusal.TOO_MANY_QUEUES)
-                : command.withoutQueue(context);
+                : command.resultForMissingQueue(context);
     }
 
     /** Adopts the secret proposed by a lease, if there is none yet. */
-    void learn(long newSecret, ChangeRuns runs) {
+    void adoptSecret(long newSecret, ChangeRuns runs) {
         if (secret == 0 && newSecret > 0) {
             secret = newSecret;
             runs.secret(secret);
@@ -203,22 +206,22 @@ final class Queues {
     }
 
     /** Expires everything that is due: leases, delays, TTLs, idempotency keys and records of settled deliveries. */
-    private void pass(long index, long time, DeliveryRules deliveries) {
-        settled.pass(index, time, rules.limits().settledLeaving());
-        for (Queue queue : byName.values()) {
-            if (queue.nextDue() <= time && deliveries.pass(queue)) {
+    private void processDue(long index, long time, DeliveryRules deliveries) {
+        settled.evictExpired(index, time, rules.limits().maxSettledEvictions());
+        for (QueueData queue : byName.values()) {
+            if (queue.nextDue() <= time && deliveries.processDue(queue)) {
                 touched.add(queue);
             }
         }
-        sends.keys.pass(time);
+        sends.keys.evictExpired(time);
         nothingDueBefore = nextDue();
     }
 
     /** Returns a queue with a lease or delay that is due by the given time, or null. */
     @Nullable
-    Queue due(long time) {
+    QueueData findDueQueue(long time) {
         if (time >= nothingDueBefore) {
-            for (Queue queue : byName.values()) {
+            for (QueueData queue : byName.values()) {
                 if (queue.nextDue() <= time && queue.nextDue() < Long.MAX_VALUE) {
                     return queue;
                 }
@@ -230,17 +233,17 @@ final class Queues {
     /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
         long next = Long.MAX_VALUE;
-        for (Queue queue : byName.values()) {
+        for (QueueData queue : byName.values()) {
             next = Math.min(next, queue.nextDue());
         }
         return next;
     }
 
     /** See {@link QueueState#onRestoredFromBackup}. */
-    void restored(long time) {
-        nextUid += LOST_IDS;
-        idFloor += LOST_IDS;
-        byName.values().forEach(queue -> queue.skipIds(LOST_IDS));
+    void onRestoredFromBackup(long time) {
+        nextUid += RESTORE_ID_GAP;
+        idFloor += RESTORE_ID_GAP;
+        byName.values().forEach(queue -> queue.skipIds(RESTORE_ID_GAP));
         if (secret != 0) { // derive a secret that cannot be guessed without the previous one
             long mixed = (secret ^ time) * 0x9E3779B97F4A7C15L;
             mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
@@ -256,9 +259,9 @@ final class Queues {
             out.putVarint(secret);
             sends.keys.write(out, level);
             settled.write(out);
-            lastTaken.write(out);
+            recentTakes.write(out);
         }
-        if (level >= CommandCodec.THIRD_LEVEL) {
+        if (level >= CommandCodec.LEVEL_6) {
             clients.write(out);
         }
         out.putVarint(byName.size());
@@ -270,22 +273,22 @@ final class Queues {
      */
     static Queues read(WireReader in, int version, IntFunction<Rules> byLevel) {
         int maxQueues = (int) in.getVarint(0, Integer.MAX_VALUE, "maximum number of queues");
-        int level = InterimLevels.has(version) ? CommandCodec.SECOND_LEVEL : version;
+        int level = InterimLevels.isInterim(version) ? CommandCodec.LEVEL_5 : version;
         Queues queues = new Queues(maxQueues, level, byLevel);
-        InterimLevels interim = InterimLevels.has(version) ? new InterimLevels(queues.settled) : null;
+        InterimLevels interim = InterimLevels.isInterim(version) ? new InterimLevels(queues.settled) : null;
         queues.nextUid = in.getVarint(1, Long.MAX_VALUE, "next queue uid");
         queues.idFloor = in.getVarint(1, Long.MAX_VALUE, "id floor");
         if (level > 1) {
             queues.secret = in.getVarint(0, Long.MAX_VALUE, "secret");
-            queues.sends = new SendRules(queues, Keys.read(in, queues, version));
+            queues.sends = new SendRules(queues, IdempotencyKeys.read(in, queues, version));
         }
         if (interim != null) {
             interim.readAcks(in, version);
         } else if (level > 1) {
             queues.settled = SettledDeliveries.read(in);
-            queues.lastTaken.read(in, 0);
+            queues.recentTakes.read(in, 0);
         }
-        if (level >= CommandCodec.THIRD_LEVEL) {
+        if (level >= CommandCodec.LEVEL_6) {
             queues.clients = ClientSessions.read(in);
         }
         int count = in.getCount(0, queues.maxQueues, 10, "number of queues");
@@ -295,47 +298,47 @@ final class Queues {
             if (!Name.isValid(name) || name.compareTo(previous) <= 0) {
                 throw in.malformed("queue name '" + name + "' not allowed here");
             }
-            queues.byName.put(name, Queue.read(in, name, queues, interim));
+            queues.byName.put(name, QueueData.read(in, name, queues, interim));
             previous = name;
         }
         if (interim != null) {
-            interim.end();
+            interim.finish();
         }
         return queues;
     }
 
     /** Creates a queue, or returns null if the limit on queues has been reached. */
     @Nullable
-    Queue create(String name) {
+    QueueData create(String name) {
         if (byName.size() >= maxQueues) {
             return null;
         }
-        Queue queue = new Queue(name, nextUid++, idFloor, this);
+        QueueData queue = new QueueData(name, nextUid++, idFloor, this);
         byName.put(name, queue);
         return queue;
     }
 
-    void delete(Queue queue, ChangeRuns runs) {
+    void delete(QueueData queue, ChangeRuns runs) {
         idFloor = Math.max(idFloor, queue.nextId());
         byName.remove(queue.name());
         touched.remove(queue);
         sends.keys.drop(queue);
         settled.drop(queue.uid());
-        lastTaken.drop(queue.uid());
+        recentTakes.drop(queue.uid());
         queue.drop(runs);
     }
 
     /** Whether {@code more} additional queues may be created. */
-    boolean hasRoomFor(int more) {
+    boolean hasCapacityFor(int more) {
         return byName.size() + more <= maxQueues;
     }
 
     /** Publishes the stats of the queues that the batch changed, and updates the next due time. */
-    private void tellFigures(Changes changes) {
-        nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.noneOverBefore));
-        for (Queue queue : touched) {
+    private void publishStats(Changes changes) {
+        nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.nextExpiry));
+        for (QueueData queue : touched) {
             nothingDueBefore = Math.min(nothingDueBefore, queue.nextDue());
-            changes.figures(queue.figures());
+            changes.stats(queue.stats());
         }
         touched.clear();
     }

@@ -20,7 +20,7 @@ public sealed interface Result {
         }
 
         /** Whether the bodies are at their original log locations. */
-        boolean neverPutBack() {
+        boolean hasOriginalBodies() {
             return bodyQueue == queueUid && firstBody == firstId;
         }
     }

@@ -64,7 +64,7 @@ public final class ResultCodec {
                             in.getNumber("id of a body")))
             .add(
                     Result.PutBack.class,
-                    (back, out) -> out.putVarint(back.count()),
+                    (putBack, out) -> out.putVarint(putBack.count()),
                     in -> new Result.PutBack(in.getSmallNumber("count")))
             .add(
                     Result.Leased.class,
@@ -155,7 +155,7 @@ public final class ResultCodec {
         if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return REFUSED_MESSAGE;
         }
-        return result instanceof Result.Taken taken && !taken.neverPutBack() ? TAKEN_AGAIN : RESULTS.tag(result);
+        return result instanceof Result.Taken taken && !taken.hasOriginalBodies() ? TAKEN_AGAIN : RESULTS.tag(result);
     }
 
     /** Writes a single result. */
@@ -197,18 +197,18 @@ public final class ResultCodec {
     private static void writeSettled(Result.Settled settled, WireWriter out) {
         out.putVarint(settled.stale().size());
         int previous = -1;
-        for (int place : settled.stale()) {
-            out.putVarint(place - previous - 1);
-            previous = place;
+        for (int position : settled.stale()) {
+            out.putVarint(position - previous - 1);
+            previous = position;
         }
     }
 
     private static Result.Settled readSettled(WireReader in) {
-        int count = in.getCount(0, DeliveryCommand.MOST, 1, "number of stale deliveries");
+        int count = in.getCount(0, DeliveryCommand.MAX_DELIVERIES, 1, "number of stale deliveries");
         List<Integer> stale = new ArrayList<>(count);
         int previous = -1;
         for (int i = 0; i < count; i++) {
-            previous += 1 + (int) in.getVarint(0, DeliveryCommand.MOST - 2L - previous, "position delta");
+            previous += 1 + (int) in.getVarint(0, DeliveryCommand.MAX_DELIVERIES - 2L - previous, "position delta");
             stale.add(previous);
         }
         return new Result.Settled(stale);

@@ -22,21 +22,21 @@ final class ResultRuns extends AbstractList<Result> implements RandomAccess {
     private int size;
 
     /** Returns the result {@code offset} positions after this one in a run, or null if its ids would overflow. */
-    static @Nullable Result following(Result result, int ahead) {
+    static @Nullable Result following(Result result, int offset) {
         if (result instanceof Result.Sent sent) {
-            long id = sent.firstId() + (long) sent.count() * ahead;
+            long id = sent.firstId() + (long) sent.count() * offset;
             return id < 0 ? null : new Result.Sent(id, sent.count());
         } else if (result instanceof Result.Taken taken) {
-            long further = (long) taken.count() * ahead;
-            long id = taken.firstId() + further;
-            long body = taken.firstBody() + further;
+            long distance = (long) taken.count() * offset;
+            long id = taken.firstId() + distance;
+            long body = taken.firstBody() + distance;
             return id < 0 || body < 0
                     ? null
                     : new Result.Taken(taken.queueUid(), id, taken.count(), taken.bodyQueue(), body);
         } else if (result instanceof Result.Leased leased) {
-            long further = (long) leased.count() * ahead;
-            long id = leased.firstId() + further;
-            long body = leased.firstBody() + further;
+            long distance = (long) leased.count() * offset;
+            long id = leased.firstId() + distance;
+            long body = leased.firstBody() + distance;
             return id < 0 || body < 0
                     ? null
                     : new Result.Leased(

@@ -21,14 +21,14 @@ package io.raftqueue.internal.queue;
  */
 record Rules(
         boolean groups,
-        boolean purgesWhatIsOut,
+        boolean purgesTakenMessages,
         boolean checksTimes,
-        boolean countsInRuns,
+        boolean usesRuns,
         boolean rewritesInPlace,
-        boolean sharesStretches,
-        boolean keysEndOnce,
-        boolean namesRefused,
-        boolean marksTraces,
+        boolean sharesBucketBudget,
+        boolean keysStayExpired,
+        boolean reportsRefusedPosition,
+        boolean fingerprintsTraceHeaders,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -43,13 +43,18 @@ record Rules(
      * @param maxRecentTakes the number of taken messages, or runs, whose metadata is retained. Enough for 64 callers
      *     with maximum-size takes; about 10 MB of heap
      */
-    record Limits(int ending, int keysLeaving, int settledLeaving, int older, int taken) {
-        static final Limits USUAL = new Limits(10_000, 1_000, 1_000, 5_000, 65_536);
+    record Limits(
+            int maxExpirations,
+            int maxKeyEvictions,
+            int maxSettledEvictions,
+            int maxOlderReturnable,
+            int maxRecentTakes) {
+        static final Limits DEFAULT = new Limits(10_000, 1_000, 1_000, 5_000, 65_536);
     }
 
     static Rules of(int level) {
-        boolean second = level >= CommandCodec.SECOND_LEVEL;
-        boolean third = level >= CommandCodec.THIRD_LEVEL;
-        return new Rules(second, second, third, third, third, third, third, third, !third, Limits.USUAL);
+        boolean level5 = level >= CommandCodec.LEVEL_5;
+        boolean level6 = level >= CommandCodec.LEVEL_6;
+        return new Rules(level5, level5, level6, level6, level6, level6, level6, level6, !level6, Limits.DEFAULT);
     }
 }

@@ -10,25 +10,25 @@ import org.jspecify.annotations.Nullable;
 /** Applies the rules for sends, including idempotent ones: those with a key or with an ack. */
 final class SendRules {
     private final Queues queues;
-    final Keys keys;
+    final IdempotencyKeys keys;
 
     SendRules(Queues queues) {
-        this(queues, new Keys(queues));
+        this(queues, new IdempotencyKeys(queues));
     }
 
-    SendRules(Queues queues, Keys keys) {
+    SendRules(Queues queues, IdempotencyKeys keys) {
         this.queues = queues;
         this.keys = keys;
     }
 
     /** Sends the messages atomically. */
-    Result sendAll(Queue queue, List<MessageBody> messages, BatchContext batch) {
+    Result sendAll(QueueData queue, List<MessageBody> messages, BatchContext batch) {
         long bytes = 0;
         for (MessageBody message : messages) {
             bytes += message.payload().length;
         }
-        if (!queue.hasRoomFor(messages.size(), bytes)) {
-            queue.refuse(messages.size());
+        if (!queue.hasCapacityFor(messages.size(), bytes)) {
+            queue.countRefused(messages.size());
             return new Result.Refused(Refusal.QUEUE_FULL);
         }
         long firstId = queue.nextId();
@@ -38,38 +38,40 @@ final class SendRules {
     }
 
     /** Atomically sends the messages that are not duplicates. */
-    Result sendEach(Queue queue, SendingCommand.SendEach command, BatchContext batch) {
+    Result sendEach(QueueData queue, SendingCommand.SendEach command, BatchContext batch) {
         long time = batch.time;
         long bytes = 0;
-        int fresh = 0;
-        int expiresFirst = -1;
+        int newMessages = 0;
+        int firstExpiring = -1;
         Map<String, Long> newKeys = new TreeMap<>(); // caches the content fingerprints, which are expensive to compute
         for (int i = 0; i < command.bodies(); i++) {
-            SendingCommand.Sending each = command.sendings().get(i);
-            MessageBody message = each.message();
-            Keys.Sent before = known(queue, message, time);
+            SendingCommand.OutgoingMessage item = command.sendings().get(i);
+            MessageBody message = item.message();
+            IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
             boolean keyed = message.key() != null && queue.setting(Setting.DEDUPLICATION_WINDOW) > 0;
-            long content =
-                    keyed || before != null ? message.mark(0, queues.rules().marksTraces()) : 0;
-            Long mark =
-                    before != null ? (Long) before.mark() : keyed ? newKeys.putIfAbsent(message.key(), content) : null;
-            if (mark != null && mark != content) {
+            long content = keyed || previous != null
+                    ? message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())
+                    : 0;
+            Long fingerprint = previous != null
+                    ? (Long) previous.fingerprint()
+                    : keyed ? newKeys.putIfAbsent(message.key(), content) : null;
+            if (fingerprint != null && fingerprint != content) {
                 return refused(Refusal.KEY_REUSED, i, command);
             }
-            if (mark == null) {
+            if (fingerprint == null) {
                 bytes += message.payload().length;
-                fresh++;
-                expiresFirst = expiresFirst < 0 && expiresFirst(queue.settings(), each) ? i : expiresFirst;
+                newMessages++;
+                firstExpiring = firstExpiring < 0 && expiresBeforeDelivery(queue.settings(), item) ? i : firstExpiring;
             }
         }
-        if (expiresFirst >= 0) {
-            return refused(Refusal.EXPIRES_FIRST, expiresFirst, command);
+        if (firstExpiring >= 0) {
+            return refused(Refusal.EXPIRES_FIRST, firstExpiring, command);
         }
-        if (!newKeys.isEmpty() && !keys.hasRoomFor(newKeys.size(), time)) {
+        if (!newKeys.isEmpty() && !keys.hasCapacityFor(newKeys.size(), time)) {
             return new Result.Refused(Refusal.TOO_MANY_KEYS);
         }
-        if (fresh > 0 && !queue.hasRoomFor(fresh, bytes)) {
-            queue.refuse(fresh);
+        if (newMessages > 0 && !queue.hasCapacityFor(newMessages, bytes)) {
+            queue.countRefused(newMessages);
             return new Result.Refused(Refusal.QUEUE_FULL);
         }
         List<Long> ids = new ArrayList<>(command.bodies());
@@ -79,29 +81,34 @@ final class SendRules {
         return new Result.SentEach(ids);
     }
 
-    private Result refused(Refusal why, int at, SendingCommand.SendEach command) {
-        return new Result.Refused(why, queues.rules().namesRefused() && command.bodies() > 1 ? at : -1);
+    private Result refused(Refusal reason, int position, SendingCommand.SendEach command) {
+        return new Result.Refused(
+                reason, queues.rules().reportsRefusedPosition() && command.bodies() > 1 ? position : -1);
     }
 
-    private boolean expiresFirst(QueueFigures.Settings settings, SendingCommand.Sending each) {
-        boolean grouped = each.message().group() != null;
+    private boolean expiresBeforeDelivery(ReplicatedQueueStats.Settings settings, SendingCommand.OutgoingMessage item) {
+        boolean grouped = item.message().group() != null;
         return queues.rules().checksTimes()
-                && settings.expiresFirst(grouped, each.delayMillis(), each.timeToLiveMillis());
+                && settings.expiresBeforeDelivery(grouped, item.delayMillis(), item.timeToLiveMillis());
     }
 
-    private Keys.@Nullable Sent known(Queue queue, MessageBody message, long time) {
+    private IdempotencyKeys.@Nullable Sent findPreviousSend(QueueData queue, MessageBody message, long time) {
         String key = message.key();
         return key == null ? null : keys.find(queue, key, time);
     }
 
     /** Sends a message unless its key was already used, even earlier in the same command. Returns the message's id. */
     private long send(
-            Queue queue, SendingCommand.Sending sending, Map<String, Long> newKeys, int slot, BatchContext batch) {
+            QueueData queue,
+            SendingCommand.OutgoingMessage sending,
+            Map<String, Long> newKeys,
+            int slot,
+            BatchContext batch) {
         long time = batch.time;
         MessageBody message = sending.message();
-        Keys.Sent before = known(queue, message, time);
-        if (before != null) {
-            return before.id();
+        IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
+        if (previous != null) {
+            return previous.id();
         }
         long id = queue.nextId();
         batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
@@ -115,16 +122,16 @@ final class SendRules {
     }
 
     /** Atomically acknowledges a delivery and sends messages. Idempotent. */
-    Result ackAndSend(Queue queue, SendingCommand.AckAndSend command, BatchContext batch) {
-        Result before = repeated(command);
-        if (before != null) {
-            return before;
+    Result ackAndSend(QueueData queue, SendingCommand.AckAndSend command, BatchContext batch) {
+        Result previous = previousResult(command);
+        if (previous != null) {
+            return previous;
         }
-        Tracked done = DeliveryRules.find(queue, command.delivery());
-        if (done == null) {
+        TrackedMessage acked = DeliveryRules.find(queue, command.delivery());
+        if (acked == null) {
             return new Result.Settled(List.of(0));
         }
-        Refusal refusal = refusal(queue, done, command);
+        Refusal refusal = checkSends(queue, acked, command);
         if (refusal != null) {
             return new Result.Refused(refusal);
         }
@@ -132,30 +139,30 @@ final class SendRules {
         for (int i = 0; i < command.bodies(); i++) {
             ids.add(send(command.sends().get(i), batch.slot + i, batch.time, batch.runs));
         }
-        queues.settled.acknowledged(
-                queue.uid(), command.delivery(), new SettledDeliveries.Sent(mark(command), List.copyOf(ids)));
+        queues.settled.recordAckWithSends(
+                queue.uid(), command.delivery(), new SettledDeliveries.Sent(fingerprint(command), List.copyOf(ids)));
         batch.deliveries.ack(queue, new DeliveryCommand.Ack(queue.name(), queue.uid(), List.of(command.delivery())));
         return new Result.SentEach(ids);
     }
 
-    private long mark(SendingCommand.AckAndSend command) {
-        return command.mark(queues.rules().marksTraces());
+    private long fingerprint(SendingCommand.AckAndSend command) {
+        return command.fingerprint(queues.rules().fingerprintsTraceHeaders());
     }
 
     /** Returns the result for a retried ack, even if its queue has been deleted; null if this is the first attempt. */
     @Nullable
-    Result repeated(SendingCommand.AckAndSend command) {
-        SettledDeliveries.Sent before = queues.settled.sent(command.queueUid(), command.delivery());
-        if (before == null) {
+    Result previousResult(SendingCommand.AckAndSend command) {
+        SettledDeliveries.Sent previous = queues.settled.sent(command.queueUid(), command.delivery());
+        if (previous == null) {
             return null;
         }
-        return before.mark() == mark(command)
-                ? new Result.SentEach(before.ids())
+        return previous.fingerprint() == fingerprint(command)
+                ? new Result.SentEach(previous.ids())
                 : new Result.Refused(Refusal.KEY_REUSED);
     }
 
-    private long send(SendingCommand.To to, int slot, long time, ChangeRuns runs) {
-        Queue target = queues.find(to.queue());
+    private long send(SendingCommand.TargetedSend to, int slot, long time, ChangeRuns runs) {
+        QueueData target = queues.find(to.queue());
         if (target == null) {
             target = queues.create(to.queue());
         }
@@ -171,31 +178,32 @@ final class SendRules {
     }
 
     /** Returns why the messages cannot all be sent, or null. The acknowledged message frees capacity for them. */
-    private @Nullable Refusal refusal(Queue queue, Tracked done, SendingCommand.AckAndSend command) {
+    private @Nullable Refusal checkSends(QueueData queue, TrackedMessage acked, SendingCommand.AckAndSend command) {
         TreeMap<String, List<MessageBody>> byQueue = new TreeMap<>();
-        for (SendingCommand.To to : command.sends()) {
-            Queue target = queues.find(to.queue());
-            if (expiresFirst(target == null ? QueueFigures.Settings.INITIAL : target.settings(), to.sending())) {
+        for (SendingCommand.TargetedSend to : command.sends()) {
+            QueueData target = queues.find(to.queue());
+            if (expiresBeforeDelivery(
+                    target == null ? ReplicatedQueueStats.Settings.INITIAL : target.settings(), to.sending())) {
                 return Refusal.EXPIRES_FIRST;
             }
             byQueue.computeIfAbsent(to.queue(), name -> new ArrayList<>()).add(to.message());
         }
         int created = 0;
-        for (Map.Entry<String, List<MessageBody>> each : byQueue.entrySet()) {
-            Queue target = queues.find(each.getKey());
-            int count = each.getValue().size();
-            long bytes = each.getValue().stream()
+        for (Map.Entry<String, List<MessageBody>> item : byQueue.entrySet()) {
+            QueueData target = queues.find(item.getKey());
+            int count = item.getValue().size();
+            long bytes = item.getValue().stream()
                     .mapToLong(message -> message.payload().length)
                     .sum();
-            boolean own = target == queue;
+            boolean sameQueue = target == queue;
             if (target == null) {
                 created++;
-            } else if (!target.hasRoomFor(own ? count - 1 : count, own ? bytes - done.bytes : bytes)) {
+            } else if (!target.hasCapacityFor(sameQueue ? count - 1 : count, sameQueue ? bytes - acked.bytes : bytes)) {
                 queues.touched.add(target);
-                target.refuse(count);
+                target.countRefused(count);
                 return Refusal.QUEUE_FULL;
             }
         }
-        return queues.hasRoomFor(created) ? null : Refusal.TOO_MANY_QUEUES;
+        return queues.hasCapacityFor(created) ? null : Refusal.TOO_MANY_QUEUES;
     }
 }

@@ -2,7 +2,7 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.OfDeliveries;
+import io.raftqueue.internal.queue.DeliveryCommand.SettleCommand;
 import io.raftqueue.internal.queue.EncodedMessages.WithTimes;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
@@ -18,7 +18,7 @@ public sealed interface SendingCommand extends Command {
      * Sends messages atomically. A message whose idempotency key was used on this queue within the deduplication window
      * is not stored again and receives the original id.
      */
-    record SendEach(String queue, List<Sending> sendings) implements SendingCommand {
+    record SendEach(String queue, List<OutgoingMessage> sendings) implements SendingCommand {
         public SendEach {
             sendings = sendings instanceof WithTimes ? sendings : List.copyOf(sendings);
             if (sendings.isEmpty()) {
@@ -32,7 +32,7 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(sendings.size());
             for (int i = 0; i < sendings.size(); i++) {
                 if (sendings instanceof WithTimes encoded) {
@@ -51,15 +51,15 @@ public sealed interface SendingCommand extends Command {
             for (int i = 0; i < times.length; i++) {
                 times[i] = in.getNumber(i % 2 == 0 ? "delay" : "time to live") - 1;
             }
-            List<Sending> few = new ArrayList<>();
-            List<MessageBody> messages = bodies.next(count, in, (message, at) -> {
-                var sending = new Sending(message, times[2 * at], times[2 * at + 1]);
-                if (count <= CommandCodec.FEW) { // otherwise the object is created only for validation
-                    few.add(sending);
+            List<OutgoingMessage> decoded = new ArrayList<>();
+            List<MessageBody> messages = bodies.next(count, in, (message, index) -> {
+                var sending = new OutgoingMessage(message, times[2 * index], times[2 * index + 1]);
+                if (count <= CommandCodec.EAGER_DECODE_LIMIT) { // otherwise the object is created only for validation
+                    decoded.add(sending);
                 }
             });
             return new SendEach(
-                    queue, messages instanceof EncodedMessages encoded ? new WithTimes(encoded, times) : few);
+                    queue, messages instanceof EncodedMessages encoded ? new WithTimes(encoded, times) : decoded);
         }
 
         @Override
@@ -73,8 +73,8 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
-        public MessageBody body(int at) {
-            return sendings.get(at).message();
+        public MessageBody body(int index) {
+            return sendings.get(index).message();
         }
 
         @Override
@@ -83,7 +83,7 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
-        public Result apply(Queue queue, BatchContext batch) {
+        public Result apply(QueueData queue, BatchContext batch) {
             return batch.sends.sendEach(queue, this, batch);
         }
     }
@@ -94,8 +94,8 @@ public sealed interface SendingCommand extends Command {
      * @param delayMillis the delay before it becomes ready; -1 to use the queue's setting
      * @param timeToLiveMillis its TTL from the send, or 0 for none; -1 to use the queue's setting
      */
-    record Sending(MessageBody message, long delayMillis, long timeToLiveMillis) {
-        public Sending {
+    record OutgoingMessage(MessageBody message, long delayMillis, long timeToLiveMillis) {
+        public OutgoingMessage {
             if (delayMillis < -1
                     || delayMillis > Setting.DELAY.max()
                     || timeToLiveMillis < -1
@@ -111,16 +111,16 @@ public sealed interface SendingCommand extends Command {
     }
 
     /** Atomically acknowledges a message and sends others. */
-    record AckAndSend(String queue, long queueUid, Delivery delivery, List<To> sends)
-            implements SendingCommand, OfDeliveries {
+    record AckAndSend(String queue, long queueUid, Delivery delivery, List<TargetedSend> sends)
+            implements SendingCommand, SettleCommand {
         /** The maximum number of messages sent with one ack. */
-        public static final int MOST_SENDS = 100;
+        public static final int MAX_SENDS = 100;
 
         public AckAndSend {
             sends = List.copyOf(sends);
-            if (sends.isEmpty() || sends.size() > MOST_SENDS) {
+            if (sends.isEmpty() || sends.size() > MAX_SENDS) {
                 throw new IllegalArgumentException(
-                        "with an ack 1 to " + MOST_SENDS + " messages are sent, not " + sends.size());
+                        "with an ack 1 to " + MAX_SENDS + " messages are sent, not " + sends.size());
             }
         }
 
@@ -132,26 +132,28 @@ public sealed interface SendingCommand extends Command {
         /** The timed format adds the delay and TTL of each message. */
         @Override
         public CommandTag tag() {
-            return sends.stream().anyMatch(To::hasTimes) ? CommandTag.ACK_AND_SEND_TIMED : CommandTag.ACK_AND_SEND;
+            return sends.stream().anyMatch(TargetedSend::hasTimes)
+                    ? CommandTag.ACK_AND_SEND_TIMED
+                    : CommandTag.ACK_AND_SEND;
         }
 
         @Override
-        public void numbers(LongConsumer out) {
+        public void writeNumbers(LongConsumer out) {
             out.accept(queueUid);
             out.accept(delivery.id());
             out.accept(delivery.entry());
             out.accept(sends.size());
             if (tag() == CommandTag.ACK_AND_SEND_TIMED) {
-                for (To each : sends) {
-                    out.accept(each.sending().delayMillis() + 1);
-                    out.accept(each.sending().timeToLiveMillis() + 1);
+                for (TargetedSend send : sends) {
+                    out.accept(send.sending().delayMillis() + 1);
+                    out.accept(send.sending().timeToLiveMillis() + 1);
                 }
             }
         }
 
         @Override
-        public void queues(Consumer<String> out) {
-            sends.forEach(each -> out.accept(each.queue()));
+        public void forEachOtherQueue(Consumer<String> out) {
+            sends.forEach(send -> out.accept(send.queue()));
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
@@ -163,17 +165,17 @@ public sealed interface SendingCommand extends Command {
         }
 
         private static Command read(String queue, WireReader in, Bodies bodies, boolean timed) {
-            long uid = CommandCodec.uid(in);
+            long uid = CommandCodec.readUid(in);
             Delivery delivery = Delivery.read(in);
             int count = bodies.count(in);
             long[] times = new long[2 * count];
             for (int i = 0; i < times.length; i++) {
                 times[i] = timed ? in.getNumber("delay or time to live") - 1 : -1;
             }
-            List<To> sends = new ArrayList<>(count);
+            List<TargetedSend> sends = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 String name = Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name"));
-                sends.add(new To(name, new Sending(bodies.next(in), times[2 * i], times[2 * i + 1])));
+                sends.add(new TargetedSend(name, new OutgoingMessage(bodies.next(in), times[2 * i], times[2 * i + 1])));
             }
             return new AckAndSend(queue, uid, delivery, sends);
         }
@@ -184,8 +186,8 @@ public sealed interface SendingCommand extends Command {
         }
 
         @Override
-        public MessageBody body(int at) {
-            return sends.get(at).message();
+        public MessageBody body(int index) {
+            return sends.get(index).message();
         }
 
         /**
@@ -193,36 +195,37 @@ public sealed interface SendingCommand extends Command {
          *
          * @param includeTraceHeaders see {@link MessageBody#fingerprint}
          */
-        long mark(boolean traces) {
-            long mark = 0;
-            for (To each : sends) {
-                mark = each.message().mark(mark, traces) * 31 + each.queue().hashCode();
-                if (each.hasTimes()) {
-                    mark = (mark * 31 + each.sending().delayMillis()) * 31
-                            + each.sending().timeToLiveMillis();
+        long fingerprint(boolean includeTraceHeaders) {
+            long fingerprint = 0;
+            for (TargetedSend send : sends) {
+                fingerprint = send.message().fingerprint(fingerprint, includeTraceHeaders) * 31
+                        + send.queue().hashCode();
+                if (send.hasTimes()) {
+                    fingerprint = (fingerprint * 31 + send.sending().delayMillis()) * 31
+                            + send.sending().timeToLiveMillis();
                 }
             }
-            return mark;
+            return fingerprint;
         }
 
         @Override
-        public Result settle(Queue queue, BatchContext batch) {
+        public Result settle(QueueData queue, BatchContext batch) {
             return batch.sends.ackAndSend(queue, this, batch);
         }
 
         /** Returns the original result, which may have been lost, even if the queue has been deleted since. */
         @Override
-        public Result withoutQueue(BatchContext batch) {
-            Result before = batch.sends.repeated(this);
-            return before != null ? before : OfDeliveries.super.withoutQueue(batch);
+        public Result resultForMissingQueue(BatchContext batch) {
+            Result before = batch.sends.previousResult(this);
+            return before != null ? before : SettleCommand.super.resultForMissingQueue(batch);
         }
     }
 
     /** A message and its target queue. */
-    record To(String queue, Sending sending) {
+    record TargetedSend(String queue, OutgoingMessage sending) {
         /** Uses the target queue's default delay and TTL. */
-        public To(String queue, MessageBody message) {
-            this(queue, new Sending(message, -1, -1));
+        public TargetedSend(String queue, MessageBody message) {
+            this(queue, new OutgoingMessage(message, -1, -1));
         }
 
         public MessageBody message() {

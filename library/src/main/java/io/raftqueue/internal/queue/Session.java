@@ -15,9 +15,9 @@ final class Session {
     private long lastSerial;
 
     /** Encoded results, oldest first; the last element belongs to {@link #lastSerial}. */
-    private final ArrayDeque<byte[]> answers = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> cached = new ArrayDeque<>();
 
-    private int answerBytes;
+    private int cachedBytes;
 
     Session(long epoch) {
         this.epoch = epoch;
@@ -32,75 +32,75 @@ final class Session {
     }
 
     /** Starts a new epoch after the member restarts or is removed. Older results are no longer needed. */
-    void begin(long newEpoch) {
+    void startEpoch(long newEpoch) {
         epoch = newEpoch;
         lastSerial = 0;
-        answers.clear();
-        answerBytes = 0;
+        cached.clear();
+        cachedBytes = 0;
     }
 
-    void answered(long serial, List<Result> results) {
+    void recordResults(long serial, List<Result> results) {
         lastSerial = serial;
-        keep(ResultCodec.encode(results));
+        cache(ResultCodec.encode(results));
     }
 
     /** Returns the results for a serial in the current epoch, or null if they are not cached. */
     @Nullable
-    List<Result> answer(long serial) {
-        long back = lastSerial - serial;
-        if (back < 0 || back >= answers.size()) {
+    List<Result> resultsFor(long serial) {
+        long age = lastSerial - serial;
+        if (age < 0 || age >= cached.size()) {
             return null;
         }
-        Iterator<byte[]> newestFirst = answers.descendingIterator();
-        for (long i = 0; i < back; i++) {
+        Iterator<byte[]> newestFirst = cached.descendingIterator();
+        for (long i = 0; i < age; i++) {
             newestFirst.next();
         }
         return ResultCodec.decode(newestFirst.next());
     }
 
     /** Returns all cached results, oldest first. */
-    List<Result> keptResults() {
-        List<Result> kept = new ArrayList<>();
-        answers.forEach(answer -> kept.addAll(ResultCodec.decode(answer)));
-        return kept;
+    List<Result> cachedResults() {
+        List<Result> results = new ArrayList<>();
+        cached.forEach(encoded -> results.addAll(ResultCodec.decode(encoded)));
+        return results;
     }
 
     void write(WireWriter out) {
         out.putVarint(epoch);
         out.putVarint(lastSerial);
-        out.putVarint(answers.size());
-        for (byte[] answer : answers) {
-            out.putVarint(answer.length);
-            out.putBytes(answer);
+        out.putVarint(cached.size());
+        for (byte[] encoded : cached) {
+            out.putVarint(encoded.length);
+            out.putBytes(encoded);
         }
     }
 
     static Session read(WireReader in) {
         Session session = new Session(in.getVarint(0, Long.MAX_VALUE, "epoch"));
         session.lastSerial = in.getVarint(0, Long.MAX_VALUE, "last serial");
-        int most = (int) Math.min(QueueState.KEPT_ANSWERS, session.lastSerial);
-        int answers = in.getCount(Math.min(1, most), most, 2, "number of cached results");
-        for (int i = 0; i < answers; i++) {
-            byte[] answer = in.getBytes("cached result");
+        int maxCount = (int) Math.min(QueueState.MAX_CACHED_RESULTS, session.lastSerial);
+        int count = in.getCount(Math.min(1, maxCount), maxCount, 2, "number of cached results");
+        for (int i = 0; i < count; i++) {
+            byte[] encoded = in.getBytes("cached result");
             try {
-                ResultCodec.decode(answer);
+                ResultCodec.decode(encoded);
             } catch (MalformedBytesException e) {
                 throw in.malformed("cached result that ends here: " + e.getMessage());
             }
-            session.keep(answer);
+            session.cache(encoded);
         }
-        if (session.answers.size() != answers) {
+        if (session.cached.size() != count) {
             throw in.malformed("more cached results than the limits allow");
         }
         return session;
     }
 
-    private void keep(byte[] answer) {
-        answers.add(answer);
-        answerBytes += answer.length;
-        while (answers.size() > QueueState.KEPT_ANSWERS
-                || (answerBytes > QueueState.KEPT_ANSWER_BYTES && answers.size() > 1)) {
-            answerBytes -= answers.remove().length;
+    private void cache(byte[] encoded) {
+        cached.add(encoded);
+        cachedBytes += encoded.length;
+        while (cached.size() > QueueState.MAX_CACHED_RESULTS
+                || (cachedBytes > QueueState.MAX_CACHED_RESULT_BYTES && cached.size() > 1)) {
+            cachedBytes -= cached.remove().length;
         }
     }
 }

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class SettledDeliveries {
     private static final long MINUTE = 60_000;
-    private static final long KEPT_MILLIS = 21 * MINUTE;
+    private static final long RETENTION_MILLIS = 21 * MINUTE;
 
     /** The per-queue watermarks. */
-    private static final class Limits {
+    private static final class Watermarks {
         /** The newest delivery that ever had a record. */
         long newest;
 
         /** The newest delivery whose record was evicted. */
-        long forgotten;
+        long evicted;
     }
 
     /**
@@ -49,12 +49,12 @@ final class SettledDeliveries {
      *
      * @param fingerprint a hash of the sends
      */
-    record Sent(long mark, List<Long> ids) {}
+    record Sent(long fingerprint, List<Long> ids) {}
 
     final SettledRecords records = new SettledRecords();
 
     /** Keyed by queue uid. */
-    private final TreeMap<Long, Limits> limits = new TreeMap<>();
+    private final TreeMap<Long, Watermarks> watermarks = new TreeMap<>();
 
     /** The first minute starts after the oldest record. */
     private final ArrayDeque<Minute> minutes = new ArrayDeque<>();
@@ -68,16 +68,16 @@ final class SettledDeliveries {
      * Evicts up to {@code limit} expired records. Must be called for every entry at or after {@link #nextDue}; optional
      * for others.
      */
-    void pass(long index, long time, int most) {
+    void evictExpired(long index, long time, int limit) {
         if (minutes.isEmpty() || time >= minutes.getLast().time() + MINUTE) {
             minutes.add(new Minute(time, index, records.end()));
         }
-        long over = 0;
+        long expiredEnd = 0;
         for (Minute minute : minutes) {
-            over = minute.time() <= time - KEPT_MILLIS ? minute.end() : over;
+            expiredEnd = minute.time() <= time - RETENTION_MILLIS ? minute.end() : expiredEnd;
         }
-        for (int left = most; left > 0 && records.start() < over; left--) {
-            forgetOldest();
+        for (int remaining = limit; remaining > 0 && records.start() < expiredEnd; remaining--) {
+            evictOldest();
         }
         while (!minutes.isEmpty() && minutes.getFirst().end() <= records.start()) {
             minutes.remove();
@@ -92,45 +92,45 @@ final class SettledDeliveries {
         Minute first = minutes.getFirst();
         return first.end() <= records.start()
                 ? 0
-                : Math.min(first.time() + KEPT_MILLIS, minutes.getLast().time() + MINUTE);
+                : Math.min(first.time() + RETENTION_MILLIS, minutes.getLast().time() + MINUTE);
     }
 
-    private void forgetOldest() {
+    private void evictOldest() {
         int oldest = records.first();
-        Limits queue = limits.get(records.queue(oldest));
+        Watermarks queue = watermarks.get(records.queue(oldest));
         if (queue != null) {
-            queue.forgotten = Math.max(queue.forgotten, Math.abs(records.entry(oldest)));
+            queue.evicted = Math.max(queue.evicted, Math.abs(records.entry(oldest)));
         }
         records.removeFirst();
     }
 
     /** Records that a message was removed, by an ack of its latest delivery or for another reason. */
-    void left(long queue, Tracked message, boolean acknowledged) {
-        boolean first = !message.again
+    void onRemoved(long queue, TrackedMessage message, boolean acknowledged) {
+        boolean first = !message.redelivered
                 && message.bodyQueue == queue; // a message with a moved body may have been taken and returned
-        if (message.entry == 0 || (acknowledged && first && needsNone(queue, message.entry))) {
+        if (message.entry == 0 || (acknowledged && first && needsNoRecord(queue, message.entry))) {
             return;
         }
-        int known = records.find(queue, message.id);
-        if (known < 0
-                || records.entry(known)
+        int offset = records.find(queue, message.id);
+        if (offset < 0
+                || records.entry(offset)
                         != message.entry) { // otherwise it was acknowledged with sends and already has a record
-            limits.computeIfAbsent(queue, uid -> new Limits());
+            watermarks.computeIfAbsent(queue, uid -> new Watermarks());
             add(queue, message.id, acknowledged ? message.entry : -message.entry, 0, List.of());
         }
     }
 
     /** Whether an ack of this delivery can be retried for 20 minutes without a record. */
-    private boolean needsNone(long queue, long entry) {
-        Limits of = limits.get(queue);
-        return of == null || entry > of.newest || (entry > of.forgotten && entry >= freshFrom());
+    private boolean needsNoRecord(long queue, long entry) {
+        Watermarks marks = watermarks.get(queue);
+        return marks == null || entry > marks.newest || (entry > marks.evicted && entry >= firstRecentEntry());
     }
 
     /**
      * Returns the index of an entry from at least a minute ago. Every record evicted in the next 20 minutes belongs to
      * a delivery before it.
      */
-    private long freshFrom() {
+    private long firstRecentEntry() {
         Iterator<Minute> newestFirst = minutes.descendingIterator();
         if (newestFirst.hasNext()) {
             newestFirst.next(); // skip the current minute
@@ -139,47 +139,47 @@ final class SettledDeliveries {
     }
 
     /** Records an ack that also sends messages. */
-    void acknowledged(long queue, Delivery delivery, Sent sent) {
-        limits.computeIfAbsent(queue, uid -> new Limits());
-        add(queue, delivery.id(), delivery.entry(), sent.mark(), sent.ids());
+    void recordAckWithSends(long queue, Delivery delivery, Sent sent) {
+        watermarks.computeIfAbsent(queue, uid -> new Watermarks());
+        add(queue, delivery.id(), delivery.entry(), sent.fingerprint(), sent.ids());
     }
 
-    void add(long queue, long id, long entry, long mark, List<Long> sent) {
+    void add(long queue, long id, long entry, long fingerprint, List<Long> sent) {
         int before = records.find(queue, id);
         if (before >= 0) {
-            records.replace(before);
+            records.supersede(before);
         }
-        while (!records.hasRoomFor(sent.size())) {
-            forgetOldest();
+        while (!records.hasCapacityFor(sent.size())) {
+            evictOldest();
         }
-        records.add(queue, id, entry, mark, sent);
-        Limits of = limits.get(queue);
-        if (of != null) {
-            of.newest = Math.max(of.newest, Math.abs(entry));
+        records.add(queue, id, entry, fingerprint, sent);
+        Watermarks marks = watermarks.get(queue);
+        if (marks != null) {
+            marks.newest = Math.max(marks.newest, Math.abs(entry));
         }
     }
 
     /** Whether the removed message was acknowledged by this delivery. */
-    boolean ended(long queue, long id, long entry) {
-        int known = records.find(queue, id);
-        Limits of = limits.get(queue);
-        return known >= 0 ? records.entry(known) == entry : of == null || entry > of.forgotten;
+    boolean wasAckedBy(long queue, long id, long entry) {
+        int offset = records.find(queue, id);
+        Watermarks marks = watermarks.get(queue);
+        return offset >= 0 ? records.entry(offset) == entry : marks == null || entry > marks.evicted;
     }
 
     /** Returns what was sent with the ack of this delivery, or null if there was no such ack. */
     @Nullable
     Sent sent(long queue, Delivery delivery) {
-        int known = records.find(queue, delivery.id());
-        if (known < 0 || records.entry(known) != delivery.entry() || records.sends(known) == 0) {
+        int offset = records.find(queue, delivery.id());
+        if (offset < 0 || records.entry(offset) != delivery.entry() || records.sends(offset) == 0) {
             return null;
         }
-        return new Sent(records.mark(known), sent(known));
+        return new Sent(records.fingerprint(offset), sent(offset));
     }
 
-    private List<Long> sent(int place) {
+    private List<Long> sent(int offset) {
         List<Long> ids = new ArrayList<>();
-        for (int i = 0; i < records.sends(place); i++) {
-            ids.add(records.sent(place, i));
+        for (int i = 0; i < records.sends(offset); i++) {
+            ids.add(records.sent(offset, i));
         }
         return ids;
     }
@@ -189,24 +189,24 @@ final class SettledDeliveries {
      *
      * @param evicted the delivery up to which one without a record is stale
      */
-    void begin(long queue, long forgotten) {
-        Limits of = new Limits();
-        of.forgotten = forgotten;
-        of.newest = forgotten;
-        limits.put(queue, of);
+    void register(long queue, long evicted) {
+        Watermarks marks = new Watermarks();
+        marks.evicted = evicted;
+        marks.newest = evicted;
+        watermarks.put(queue, marks);
     }
 
     /** Removes the watermarks of a deleted queue. The records of what its acks sent are retained. */
     void drop(long queue) {
-        limits.remove(queue);
+        watermarks.remove(queue);
     }
 
     void write(WireWriter out) {
-        out.putVarint(limits.size());
-        for (Map.Entry<Long, Limits> each : limits.entrySet()) {
-            out.putVarint(each.getKey());
-            out.putVarint(each.getValue().newest);
-            out.putVarint(each.getValue().forgotten);
+        out.putVarint(watermarks.size());
+        for (Map.Entry<Long, Watermarks> entry : watermarks.entrySet()) {
+            out.putVarint(entry.getKey());
+            out.putVarint(entry.getValue().newest);
+            out.putVarint(entry.getValue().evicted);
         }
         out.putVarint(minutes.size());
         for (Minute minute : minutes) {
@@ -223,10 +223,10 @@ final class SettledDeliveries {
         long uid = 0;
         for (int i = 0; i < queues; i++) {
             uid = in.getVarint(uid + 1, Long.MAX_VALUE, "queue uid");
-            Limits of = new Limits();
-            of.newest = in.getNumber("newest delivery with a record");
-            of.forgotten = in.getNumber("newest evicted delivery");
-            settled.limits.put(uid, of);
+            Watermarks marks = new Watermarks();
+            marks.newest = in.getNumber("newest delivery with a record");
+            marks.evicted = in.getNumber("newest evicted delivery");
+            settled.watermarks.put(uid, marks);
         }
         int minutes = in.getCount(0, Integer.MAX_VALUE, 3, "number of minutes");
         Minute last = new Minute(0, 0, 0);
@@ -234,7 +234,7 @@ final class SettledDeliveries {
             last = new Minute(
                     in.getVarint(last.time(), Long.MAX_VALUE, "time of a minute"),
                     in.getVarint(last.index(), Long.MAX_VALUE, "entry of a minute"),
-                    in.getVarint(last.end(), SettledRecords.ROOM, "end of a minute"));
+                    in.getVarint(last.end(), SettledRecords.CAPACITY, "end of a minute"));
             settled.minutes.add(last);
         }
         settled.records.read(in, last.end());

@@ -12,12 +12,12 @@ import java.util.List;
  */
 final class SettledRecords {
     /** The capacity, in longs. */
-    static final int ROOM = 6 << 20;
+    static final int CAPACITY = 6 << 20;
 
-    private static final int PIECE = 1_024;
+    private static final int CHUNK_SIZE = 1_024;
 
     /** One chunk more than {@link #CAPACITY}, so that the first and last records never share a chunk. */
-    private static final int PLACES = ROOM + PIECE;
+    private static final int RING_SIZE = CAPACITY + CHUNK_SIZE;
 
     // The fields of each record.
     /** The queue uid, with the number of sends in the low bits. */
@@ -31,21 +31,21 @@ final class SettledRecords {
      */
     private static final int ENTRY = 2;
 
-    private static final int SHORT = 3;
+    private static final int BASE_LENGTH = 3;
 
     // Present only if there are sends: their fingerprint, then their ids.
-    private static final int MARK = 3;
+    private static final int FINGERPRINT = 3;
     private static final int SENT = 4;
 
     private static final int SENDS_BITS = 7;
-    private static final int MOST_SENDS = (1 << SENDS_BITS) - 1;
+    private static final int MAX_SENDS = (1 << SENDS_BITS) - 1;
 
     /** A sentinel offset that stands for the message {@link #find} is searching for. */
-    private static final int WANTED = Integer.MAX_VALUE;
+    private static final int SEARCH_KEY = Integer.MAX_VALUE;
 
-    final long[][] pieces = new long[PLACES / PIECE][];
+    final long[][] chunks = new long[RING_SIZE / CHUNK_SIZE][];
 
-    final SortedPlaces byMessage = new SortedPlaces(this::compare);
+    final SortedSlots byMessage = new SortedSlots(this::compare);
 
     /** The total number of longs removed. */
     private long start;
@@ -53,8 +53,8 @@ final class SettledRecords {
     /** The total number of longs appended. */
     private long end;
 
-    private long wantedQueue;
-    private long wantedId;
+    private long searchQueue;
+    private long searchId;
 
     long start() {
         return start;
@@ -64,69 +64,69 @@ final class SettledRecords {
         return end;
     }
 
-    private int compare(int place, int other) {
-        int first = Long.compare(queue(place), queue(other));
-        return first != 0 ? first : Long.compare(id(place), id(other));
+    private int compare(int offset, int other) {
+        int first = Long.compare(queue(offset), queue(other));
+        return first != 0 ? first : Long.compare(id(offset), id(other));
     }
 
     /** Returns the offset of the message's record, or -1. */
     int find(long queue, long id) {
-        wantedQueue = queue;
-        wantedId = id;
-        return byMessage.find(WANTED);
+        searchQueue = queue;
+        searchId = id;
+        return byMessage.find(SEARCH_KEY);
     }
 
     /** Returns the offset of the oldest record, which must exist. */
     int first() {
-        return place(start);
+        return offset(start);
     }
 
-    private int place(long number) {
-        return (int) (number % PLACES);
+    private int offset(long number) {
+        return (int) (number % RING_SIZE);
     }
 
-    long queue(int place) {
-        return place == WANTED ? wantedQueue : get(place, QUEUE) >>> SENDS_BITS;
+    long queue(int offset) {
+        return offset == SEARCH_KEY ? searchQueue : get(offset, QUEUE) >>> SENDS_BITS;
     }
 
-    long id(int place) {
-        return place == WANTED ? wantedId : get(place, ID);
+    long id(int offset) {
+        return offset == SEARCH_KEY ? searchId : get(offset, ID);
     }
 
-    long entry(int place) {
-        return get(place, ENTRY);
+    long entry(int offset) {
+        return get(offset, ENTRY);
     }
 
-    long mark(int place) {
-        return get(place, MARK);
+    long fingerprint(int offset) {
+        return get(offset, FINGERPRINT);
     }
 
     /** Returns the number of messages sent with the ack. */
-    int sends(int place) {
-        return (int) get(place, QUEUE) & MOST_SENDS;
+    int sends(int offset) {
+        return (int) get(offset, QUEUE) & MAX_SENDS;
     }
 
     /** Returns the id of one message sent with the ack. */
-    long sent(int place, int send) {
-        return get(place, SENT + send);
+    long sent(int offset, int send) {
+        return get(offset, SENT + send);
     }
 
-    private long get(int place, int field) {
-        int at = at(place, field);
-        return pieces[at / PIECE][at % PIECE];
+    private long get(int offset, int field) {
+        int at = at(offset, field);
+        return chunks[at / CHUNK_SIZE][at % CHUNK_SIZE];
     }
 
-    private int at(int place, int field) {
-        int at = place + field;
-        return at < PLACES ? at : at - PLACES;
+    private int at(int offset, int field) {
+        int at = offset + field;
+        return at < RING_SIZE ? at : at - RING_SIZE;
     }
 
     static int length(int sends) {
-        return sends == 0 ? SHORT : SENT + sends;
+        return sends == 0 ? BASE_LENGTH : SENT + sends;
     }
 
-    boolean hasRoomFor(int sends) {
-        return end - start + length(sends) <= ROOM;
+    boolean hasCapacityFor(int sends) {
+        return end - start + length(sends) <= CAPACITY;
     }
 
     /**
@@ -135,43 +135,43 @@ final class SettledRecords {
      * @param fingerprint the fingerprint of the sends, if any
      * @param sent the ids of the messages sent
      */
-    void add(long queue, long id, long entry, long mark, List<Long> sent) {
-        int place = place(end);
+    void add(long queue, long id, long entry, long fingerprint, List<Long> sent) {
+        int offset = offset(end);
         append(queue << SENDS_BITS | sent.size());
         append(id);
         append(entry);
         if (!sent.isEmpty()) {
-            append(mark);
+            append(fingerprint);
             sent.forEach(this::append);
         }
         if (entry != 0) {
-            byMessage.add(place);
+            byMessage.add(offset);
         }
     }
 
     private void append(long number) {
-        int at = place(end++);
-        if (pieces[at / PIECE] == null) {
-            pieces[at / PIECE] = new long[PIECE];
+        int at = offset(end++);
+        if (chunks[at / CHUNK_SIZE] == null) {
+            chunks[at / CHUNK_SIZE] = new long[CHUNK_SIZE];
         }
-        pieces[at / PIECE][at % PIECE] = number;
+        chunks[at / CHUNK_SIZE][at % CHUNK_SIZE] = number;
     }
 
     /** Removes a record from the index because its message was removed again. */
-    void replace(int place) {
-        byMessage.remove(place);
-        int at = at(place, ENTRY);
-        pieces[at / PIECE][at % PIECE] = 0;
+    void supersede(int offset) {
+        byMessage.remove(offset);
+        int at = at(offset, ENTRY);
+        chunks[at / CHUNK_SIZE][at % CHUNK_SIZE] = 0;
     }
 
     void removeFirst() {
-        int place = first();
-        if (entry(place) != 0) {
-            byMessage.remove(place);
+        int offset = first();
+        if (entry(offset) != 0) {
+            byMessage.remove(offset);
         }
-        start += length(sends(place));
-        if (place(start) / PIECE != place / PIECE) {
-            pieces[place / PIECE] = null;
+        start += length(sends(offset));
+        if (offset(start) / CHUNK_SIZE != offset / CHUNK_SIZE) {
+            chunks[offset / CHUNK_SIZE] = null;
         }
     }
 
@@ -181,42 +181,42 @@ final class SettledRecords {
      */
     void write(WireWriter out) {
         out.putVarint(end - start);
-        long[] previous = new long[SHORT];
-        for (long number = start; number < end; number += length(sends(place(number)))) {
-            int place = place(number);
-            for (int field = 0; field < SHORT; field++) {
-                out.putSigned(get(place, field) - previous[field]);
-                previous[field] = get(place, field);
+        long[] previous = new long[BASE_LENGTH];
+        for (long number = start; number < end; number += length(sends(offset(number)))) {
+            int offset = offset(number);
+            for (int field = 0; field < BASE_LENGTH; field++) {
+                out.putSigned(get(offset, field) - previous[field]);
+                previous[field] = get(offset, field);
             }
-            if (sends(place) > 0) {
-                out.putLong(mark(place));
+            if (sends(offset) > 0) {
+                out.putLong(fingerprint(offset));
             }
-            for (int send = 0; send < sends(place); send++) {
-                out.putVarint(sent(place, send));
+            for (int send = 0; send < sends(offset); send++) {
+                out.putVarint(sent(offset, send));
             }
         }
     }
 
     /** Reads into this buffer, which must be empty. */
-    void read(WireReader in, long least) {
-        long numbers = in.getVarint(least, ROOM, "size of settled deliveries");
-        long[] fields = new long[SHORT];
+    void read(WireReader in, long minLength) {
+        long numbers = in.getVarint(minLength, CAPACITY, "size of settled deliveries");
+        long[] fields = new long[BASE_LENGTH];
         while (end < numbers) {
-            for (int field = 0; field < SHORT; field++) {
+            for (int field = 0; field < BASE_LENGTH; field++) {
                 fields[field] += in.getSigned();
             }
             long queue = fields[QUEUE] >> SENDS_BITS;
-            int sends = (int) fields[QUEUE] & MOST_SENDS;
-            boolean twice = fields[ENTRY] != 0 && find(queue, fields[ID]) >= 0;
-            if (queue < 1 || fields[ID] < 1 || twice || end + length(sends) > numbers) {
+            int sends = (int) fields[QUEUE] & MAX_SENDS;
+            boolean duplicate = fields[ENTRY] != 0 && find(queue, fields[ID]) >= 0;
+            if (queue < 1 || fields[ID] < 1 || duplicate || end + length(sends) > numbers) {
                 throw in.malformed("message " + fields[ID] + " of queue " + queue + " was settled twice, or never");
             }
-            long mark = sends == 0 ? 0 : in.getLong();
+            long fingerprint = sends == 0 ? 0 : in.getLong();
             List<Long> sent = new ArrayList<>();
             for (int i = 0; i < sends; i++) {
                 sent.add(in.getVarint(1, Long.MAX_VALUE, "id"));
             }
-            add(queue, fields[ID], fields[ENTRY], mark, sent);
+            add(queue, fields[ID], fields[ENTRY], fingerprint, sent);
         }
     }
 }

@@ -64,7 +64,7 @@ final class StateSnapshot {
      */
     static byte[] write(QueueState state) {
         int[] size = new int[1];
-        WireWriter.inPieces(out -> write(state, out), (bytes, count) -> size[0] = Math.addExact(size[0], count));
+        WireWriter.writeChunked(out -> write(state, out), (bytes, count) -> size[0] = Math.addExact(size[0], count));
         WireWriter out = new WireWriter(size[0]);
         write(state, out);
         return out.toByteArray();
@@ -74,8 +74,8 @@ final class StateSnapshot {
         out.putByte(state.queues().level());
         out.putVarint(state.appliedIndex());
         out.putVarint(state.time());
-        if (state.queues().level() >= CommandCodec.THIRD_LEVEL) {
-            out.putVarint(state.calendarAhead());
+        if (state.queues().level() >= CommandCodec.LEVEL_6) {
+            out.putVarint(state.wallClockOffset());
         }
         writeContent(state, out);
     }
@@ -83,7 +83,8 @@ final class StateSnapshot {
     /** FNV-1a, 64 bit, over the content. */
     static long hash(QueueState state) {
         long[] hash = {FNV_OFFSET};
-        WireWriter.inPieces(out -> writeContent(state, out), (bytes, count) -> hash[0] = hash(hash[0], bytes, count));
+        WireWriter.writeChunked(
+                out -> writeContent(state, out), (bytes, count) -> hash[0] = hash(hash[0], bytes, count));
         return hash[0];
     }
 
@@ -98,17 +99,17 @@ final class StateSnapshot {
     static QueueState read(byte[] bytes, IntFunction<Rules> byLevel) {
         WireReader in = new WireReader("state snapshot", bytes);
         int version = in.getByte();
-        if (version < CommandCodec.FIRST_LEVEL || version == 4 || version > CommandCodec.LEVEL) {
+        if (version < CommandCodec.LEVEL_1 || version == 4 || version > CommandCodec.LEVEL) {
             throw in.malformed("version " + version + " is not read by this release");
         }
         long appliedIndex = in.getVarint(0, Long.MAX_VALUE, "index");
         long time = in.getVarint(0, Long.MAX_VALUE, "time");
-        long calendarAhead = version < CommandCodec.THIRD_LEVEL ? 0 : in.getVarint(0, time, "wall clock offset");
+        long wallClockOffset = version < CommandCodec.LEVEL_6 ? 0 : in.getVarint(0, time, "wall clock offset");
         SortedSet<UUID> members = readMembers(in);
         SortedMap<UUID, Session> sessions = readSessions(in);
         Queues queues = Queues.read(in, version, byLevel);
         in.end();
-        return new QueueState(appliedIndex, time, calendarAhead, members, sessions, queues);
+        return new QueueState(appliedIndex, time, wallClockOffset, members, sessions, queues);
     }
 
     private static void writeContent(QueueState state, WireWriter out) {

@@ -32,14 +32,14 @@ public record StoredMessage(
     }
 
     /** Returns a copy with the given expiry time. */
-    StoredMessage expiring(long end) {
+    StoredMessage withExpiry(long end) {
         return end == expires
                 ? this
                 : new StoredMessage(
                         id, bodyQueue, body, state, blocked, until, end, deliveries, holder, errorQueue, errorBody);
     }
 
-    static StoredMessage of(Tracked message, boolean blocked, long errorQueue) {
+    static StoredMessage of(TrackedMessage message, boolean blocked, long errorQueue) {
         return new StoredMessage(
                 message.id,
                 message.bodyQueue,

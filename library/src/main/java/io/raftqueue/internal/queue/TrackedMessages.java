@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link TrackedMessage}s of one queue, indexed by id, by state and by due time. */
 final class TrackedMessages {
-    private static final int KINDS = StoredState.values().length;
+    private static final int STATE_COUNT = StoredState.values().length;
 
     // Flags combined with the state number in a snapshot.
-    private static final int LATER = 8;
-    private static final int GIVEN_OUT = 16;
+    private static final int SECONDARY_BODY = 8;
+    private static final int DELIVERED = 16;
     private static final int ERROR = 32;
     private static final int PURGED = 64;
-    private static final int AGAIN = 128;
+    private static final int REDELIVERED = 128;
     private static final int FENCED = 256;
     private static final int EXPIRES = 512;
     private static final int GROUPED = 1_024;
@@ -38,19 +38,19 @@ final class TrackedMessages {
         }
     }
 
-    private final TreeMap<Long, Tracked> byId = new TreeMap<>();
+    private final TreeMap<Long, TrackedMessage> byId = new TreeMap<>();
 
     /** The dead letters. */
-    private final TreeMap<Long, Tracked> dead = new TreeMap<>();
+    private final TreeMap<Long, TrackedMessage> dead = new TreeMap<>();
 
     /** The messages that are available now. */
-    private final TreeMap<Long, Tracked> ready = new TreeMap<>();
+    private final TreeMap<Long, TrackedMessage> ready = new TreeMap<>();
 
     private final Map<Long, Group> groups = new TreeMap<>();
 
     private final TreeSet<Due> due = new TreeSet<>();
-    private final int[] counts = new int[KINDS];
-    private long livingBytes;
+    private final int[] counts = new int[STATE_COUNT];
+    private long liveBytes;
 
     int count(StoredState state) {
         return counts[state.number()];
@@ -69,17 +69,17 @@ final class TrackedMessages {
         return groups.size();
     }
 
-    int all() {
+    int size() {
         return byId.size();
     }
 
     /** Returns the payload bytes of all messages except dead letters. */
-    long livingBytes() {
-        return livingBytes;
+    long liveBytes() {
+        return liveBytes;
     }
 
     @Nullable
-    Tracked find(long id) {
+    TrackedMessage find(long id) {
         return byId.get(id);
     }
 
@@ -87,39 +87,39 @@ final class TrackedMessages {
      * Returns the messages in the given states, in id order starting at {@code id}. May include messages in other
      * states.
      */
-    Collection<Tracked> from(long id, Set<StoredState> states) {
+    Collection<TrackedMessage> from(long id, Set<StoredState> states) {
         return (StoredState.DEAD.containsAll(states) ? dead : byId)
                 .tailMap(id, true)
                 .values();
     }
 
-    Collection<Tracked> inOrder() {
+    Collection<TrackedMessage> inOrder() {
         return byId.values();
     }
 
-    boolean isAvailable(Tracked message) {
+    boolean isAvailable(TrackedMessage message) {
         return ready.containsKey(message.id);
     }
 
     /** Returns the next message to deliver, or null. */
     @Nullable
-    Tracked firstReady() {
+    TrackedMessage firstReady() {
         return ready.isEmpty() ? null : ready.firstEntry().getValue();
     }
 
     /** Returns the first run of available messages with consecutive ids and bodies, and equal delivery counts. */
-    List<Tracked> readyRun(int max, long maxBytes, long time) {
-        var run = new ArrayList<Tracked>();
+    List<TrackedMessage> readyRun(int max, long maxBytes, long time) {
+        var run = new ArrayList<TrackedMessage>();
         long bytes = 0;
-        for (Tracked next : ready.values()) {
-            Tracked head = run.isEmpty() ? next : run.get(0);
-            boolean neighbour = next.id == head.id + run.size()
+        for (TrackedMessage next : ready.values()) {
+            TrackedMessage head = run.isEmpty() ? next : run.get(0);
+            boolean consecutive = next.id == head.id + run.size()
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
                     && next.deliveries == head.deliveries;
             bytes += next.bytes;
-            boolean tooMuch = maxBytes > 0 && bytes > maxBytes && !run.isEmpty();
-            if (run.size() == max || !neighbour || tooMuch || next.hasExpired(time)) {
+            boolean overLimit = maxBytes > 0 && bytes > maxBytes && !run.isEmpty();
+            if (run.size() == max || !consecutive || overLimit || next.hasExpired(time)) {
                 break;
             }
             run.add(next);
@@ -134,38 +134,38 @@ final class TrackedMessages {
 
     /** Returns a message that is due by {@code time}, or null. */
     @Nullable
-    Tracked nextDue(long time) {
+    TrackedMessage nextDue(long time) {
         return nextDue() <= time ? byId.get(due.first().id()) : null;
     }
 
-    void add(Tracked message) {
+    void add(TrackedMessage message) {
         byId.put(message.id, message);
         index(message);
     }
 
-    void remove(Tracked message) {
+    void remove(TrackedMessage message) {
         byId.remove(message.id);
-        forget(message);
+        unindex(message);
     }
 
     /**
      * Removes all messages except leased ones and dead letters, and returns them in order. Rebuilds the indexes if that
      * is cheaper, because there may be a million to remove and few to keep.
      */
-    List<Tracked> removeWaiting() {
-        List<Tracked> gone = new ArrayList<>();
-        List<Tracked> others = new ArrayList<>();
-        for (Tracked message : byId.values()) {
+    List<TrackedMessage> removeWaiting() {
+        List<TrackedMessage> removed = new ArrayList<>();
+        List<TrackedMessage> kept = new ArrayList<>();
+        for (TrackedMessage message : byId.values()) {
             boolean stays = message.state == StoredState.LEASED || message.state.isDead();
-            (stays ? others : gone).add(message);
+            (stays ? kept : removed).add(message);
         }
-        if (gone.size() > others.size()) {
+        if (removed.size() > kept.size()) {
             clear();
-            others.forEach(this::add);
+            kept.forEach(this::add);
         } else {
-            gone.forEach(this::remove);
+            removed.forEach(this::remove);
         }
-        return gone;
+        return removed;
     }
 
     private void clear() {
@@ -175,30 +175,30 @@ final class TrackedMessages {
         groups.clear();
         due.clear();
         Arrays.fill(counts, 0);
-        livingBytes = 0;
+        liveBytes = 0;
     }
 
     /**
      * @param until when the new state expires, or 0 for never
      */
-    void change(Tracked message, StoredState state, long until) {
-        forget(message);
+    void setState(TrackedMessage message, StoredState state, long until) {
+        unindex(message);
         message.state = state;
         message.until = until;
         index(message);
     }
 
-    void prolongLeases(long millis) {
-        for (Tracked message : List.copyOf(byId.values())) {
+    void extendLeases(long millis) {
+        for (TrackedMessage message : List.copyOf(byId.values())) {
             if (message.state == StoredState.LEASED) {
-                change(message, StoredState.LEASED, message.until + millis);
+                setState(message, StoredState.LEASED, message.until + millis);
             }
         }
     }
 
-    private void index(Tracked message) {
+    private void index(TrackedMessage message) {
         counts[message.state.number()]++;
-        livingBytes += message.state.isDead() ? 0 : message.bytes;
+        liveBytes += message.state.isDead() ? 0 : message.bytes;
         if (message.state.isDead()) {
             dead.put(message.id, message);
         }
@@ -216,7 +216,7 @@ final class TrackedMessages {
     }
 
     private void refresh(Group group) {
-        Tracked next = group.next();
+        TrackedMessage next = group.next();
         if (group.ready != next) {
             if (group.ready != null) {
                 ready.remove(group.ready.id);
@@ -229,7 +229,7 @@ final class TrackedMessages {
     }
 
     /** Returns when the message's lease, delay or TTL expires, or 0 for never. */
-    private static long dueAt(Tracked message) {
+    private static long dueAt(TrackedMessage message) {
         if (message.state.isDead() || message.state == StoredState.READY) {
             return message.state.isDead() ? 0 : message.expires;
         }
@@ -237,9 +237,9 @@ final class TrackedMessages {
         return expiresFirst ? Math.min(message.until, message.expires) : message.until;
     }
 
-    private void forget(Tracked message) {
+    private void unindex(TrackedMessage message) {
         counts[message.state.number()]--;
-        livingBytes -= message.state.isDead() ? 0 : message.bytes;
+        liveBytes -= message.state.isDead() ? 0 : message.bytes;
         dead.remove(message.id);
         if (message.group != 0 && !message.state.isDead()) {
             Group group = Objects.requireNonNull(groups.get(message.group));
@@ -268,16 +268,16 @@ final class TrackedMessages {
         holders.forEach(out::putUuid);
         List<UUID> numbered = List.copyOf(holders);
         out.putVarint(byId.size());
-        Tracked previous = new Tracked(0, 0, 0, 0, 0);
-        for (Tracked message : byId.values()) {
+        TrackedMessage previous = new TrackedMessage(0, 0, 0, 0, 0);
+        for (TrackedMessage message : byId.values()) {
             boolean inPlace = message.bodyQueue == queueUid;
             out.putVarint(message.id - previous.id - 1);
             out.putVarint(message.state.number()
-                    | (inPlace ? 0 : LATER)
-                    | (message.entry == 0 ? 0 : GIVEN_OUT)
+                    | (inPlace ? 0 : SECONDARY_BODY)
+                    | (message.entry == 0 ? 0 : DELIVERED)
                     | (message.errorBody == 0 ? 0 : ERROR)
                     | (message.purged ? PURGED : 0)
-                    | (message.again ? AGAIN : 0)
+                    | (message.redelivered ? REDELIVERED : 0)
                     | (message.fenced ? FENCED : 0)
                     | (message.expires > 0 ? EXPIRES : 0)
                     | (message.group != 0 ? GROUPED : 0)
@@ -317,8 +317,8 @@ final class TrackedMessages {
      * @param bodies the queue's bodies
      */
     static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies) {
-        LaterBodies later = bodies.later;
-        TrackedMessages all = new TrackedMessages();
+        SecondaryBodies secondary = bodies.secondary;
+        TrackedMessages messages = new TrackedMessages();
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
@@ -330,26 +330,27 @@ final class TrackedMessages {
             }
             long id = previousId + 1 + in.getVarint(0, endId - 2 - previousId, "distance of an id");
             int flags = (int) in.getVarint(0, 2 * OWN_TIME_TO_LIVE - 1, "state of a message");
-            if ((flags & 7) >= KINDS) {
+            if ((flags & 7) >= STATE_COUNT) {
                 throw in.malformed("a message in state " + (flags & 7));
             }
-            boolean inPlace = (flags & LATER) == 0;
-            long body = inPlace ? bodies.number(id) : later.readBody(in);
-            long bytes = in.getVarint(0, Long.MAX_VALUE - all.livingBytes, "bytes of a message");
+            boolean inPlace = (flags & SECONDARY_BODY) == 0;
+            long body = inPlace ? bodies.number(id) : secondary.readBody(in);
+            long bytes = in.getVarint(0, Long.MAX_VALUE - messages.liveBytes, "bytes of a message");
             previousSentAt += in.getSigned();
-            Tracked message = new Tracked(id, inPlace ? queueUid : later.uid(), body, bytes, previousSentAt);
-            if ((flags & GIVEN_OUT) != 0) {
+            TrackedMessage message =
+                    new TrackedMessage(id, inPlace ? queueUid : secondary.uid(), body, bytes, previousSentAt);
+            if ((flags & DELIVERED) != 0) {
                 message.entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
                 message.deliveries = (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries");
                 message.holder = holders.get((int) in.getVarint(0, holders.size() - 1L, "holder"));
                 used.add(message.holder);
             }
             if ((flags & ERROR) != 0) {
-                message.errorBody = later.readBody(in);
+                message.errorBody = secondary.readBody(in);
                 message.errorBytes = in.getVarint(0, Integer.MAX_VALUE, "bytes of an error");
             }
             message.purged = (flags & PURGED) != 0;
-            message.again = (flags & AGAIN) != 0;
+            message.redelivered = (flags & REDELIVERED) != 0;
             message.fenced = (flags & FENCED) != 0;
             message.state = StoredState.of(flags & 7);
             if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
@@ -367,13 +368,13 @@ final class TrackedMessages {
             if ((flags & OWN_TIME_TO_LIVE) != 0) {
                 message.timeToLive = in.getVarint(0, Setting.TIME_TO_LIVE.max(), "time to live");
             }
-            all.add(message);
+            messages.add(message);
             previousId = id;
         }
         if (used.size() < holders.size()) {
             throw in.malformed("a member without a lease");
         }
-        return all;
+        return messages;
     }
 
     private static List<UUID> readHolders(WireReader in) {

@@ -17,7 +17,7 @@ import io.raftqueue.StorageFullException;
 record ClientFailure(Kind kind, String text) {
     enum Kind {
         /** Not applied. A retry may succeed, later or on another server. */
-        NOT_NOW(1),
+        UNAVAILABLE(1),
         OVERLOADED(2),
         TOO_LARGE(3),
         STORAGE_FULL(4),
@@ -43,7 +43,7 @@ record ClientFailure(Kind kind, String text) {
     }
 
     static ClientFailure of(Throwable failure) {
-        Kind kind = Kind.NOT_NOW;
+        Kind kind = Kind.UNAVAILABLE;
         if (failure instanceof OutcomeUnknownException) {
             kind = Kind.UNKNOWN;
         } else if (failure instanceof OverloadedException) {
@@ -63,14 +63,14 @@ record ClientFailure(Kind kind, String text) {
     }
 
     /** Returns whether a retry may succeed, later or on another server. */
-    boolean isForNow() {
-        return kind == Kind.NOT_NOW || kind == Kind.UNKNOWN;
+    boolean isTransient() {
+        return kind == Kind.UNAVAILABLE || kind == Kind.UNKNOWN;
     }
 
     /** Returns the exception that a caller on a member would get. */
     RuntimeException exception() {
         return switch (kind) {
-            case NOT_NOW -> new NoLeaderException(text);
+            case UNAVAILABLE -> new NoLeaderException(text);
             case UNKNOWN -> new OutcomeUnknownException(text);
             case OVERLOADED -> new OverloadedException(text);
             case TOO_LARGE -> new MessageTooLargeException(text);

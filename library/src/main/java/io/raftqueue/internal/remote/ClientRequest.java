@@ -19,7 +19,7 @@ public sealed interface ClientRequest {
     int VERSION = 1;
 
     /** The maximum number of queues in a stats request. */
-    int MOST_QUEUES = 1_000;
+    int MAX_QUEUES = 1_000;
 
     /**
      * Applies commands, each only once no matter how often the request is retried.
@@ -43,7 +43,7 @@ public sealed interface ClientRequest {
     }
 
     /** Reads the stats of these queues, reflecting everything that was acknowledged before this request. */
-    record Look(List<String> queues) implements ClientRequest {
+    record GetStats(List<String> queues) implements ClientRequest {
         @Override
         public void write(WireWriter out) {
             out.putByte(2).putVarint(queues.size());
@@ -52,7 +52,7 @@ public sealed interface ClientRequest {
     }
 
     /** Like {@link GetStats}, for all queues that the client may browse. */
-    record LookAtAll() implements ClientRequest {
+    record GetAllStats() implements ClientRequest {
         @Override
         public void write(WireWriter out) {
             out.putByte(3);
@@ -110,8 +110,8 @@ public sealed interface ClientRequest {
         }
         ClientRequest request = switch (in.getByte()) {
             case 1 -> new Apply(CommandCodec.decode(in.getRest()));
-            case 2 -> new Look(queues(in));
-            case 3 -> new LookAtAll();
+            case 2 -> new GetStats(queues(in));
+            case 3 -> new GetAllStats();
             case 4 -> new Browse(queue(in), states(in.getByte()), in.getNumber("first id"), in.getSmallNumber("limit"));
             case 5 -> new Read(queue(in), in.getNumber("id"), in.getNumber("body queue"), in.getNumber("id of a body"));
             case 6 -> new Await(queue(in), in.getFlag(), in.getNumber("time to wait"));
@@ -126,7 +126,7 @@ public sealed interface ClientRequest {
     }
 
     private static List<String> queues(WireReader in) {
-        int count = in.getCount(0, MOST_QUEUES, 2, "number of queues");
+        int count = in.getCount(0, MAX_QUEUES, 2, "number of queues");
         List<String> queues = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
             queues.add(queue(in));

@@ -10,12 +10,12 @@ import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.remote.ClientAnswer.Body;
+import io.raftqueue.internal.remote.ProtocolResponse.Body;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
@@ -40,22 +40,22 @@ import org.jspecify.annotations.Nullable;
 /** Serves the requests of remote clients on a node. Thread-safe and non-blocking. */
 public final class ClientService {
     /** The permissions of one client. */
-    public interface Rights {
-        boolean may(ClientRole role, String queue);
+    public interface ClientPermissions {
+        boolean allows(ClientRole role, String queue);
     }
 
     /** After this time the client is told that this node has no result, and fails over. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long LONGEST_WAIT_MILLIS = 60_000;
+    private static final long MAX_WAIT_MILLIS = 60_000;
 
     /** The maximum bytes that one command may fetch, unless its first message is larger. */
-    static final long MOST_RECEIVED = 4 << 20;
+    static final long MAX_FETCH_BYTES = 4 << 20;
 
     /** The maximum body bytes included in a listing. The client requests the remaining bodies individually. */
-    private static final int MOST_BROWSED = 1 << 20;
+    private static final int MAX_BROWSE_BYTES = 1 << 20;
 
-    private static final int MOST_LISTED = 4_096;
+    private static final int MAX_BROWSE_MESSAGES = 4_096;
 
     private final QueueBackend backend;
     private final Supplier<NodeStatus> currentStatus;
@@ -83,57 +83,57 @@ public final class ClientService {
     }
 
     /** Handles a request. Rejections are reported in the response. Only a long poll may be cancelled. */
-    public CompletableFuture<byte[]> answer(ClientRequest request, Rights rights) {
+    public CompletableFuture<byte[]> respond(ClientRequest request, ClientPermissions permissions) {
         if (request instanceof ClientRequest.Apply apply) {
-            return apply(apply, rights);
+            return apply(apply, permissions);
         }
-        CompletableFuture<ClientAnswer> answer;
+        CompletableFuture<ProtocolResponse> response;
         try {
-            answer = unchanging(request, rights);
+            response = handleReadOnly(request, permissions);
         } catch (RuntimeException refused) {
-            answer = CompletableFuture.failedFuture(refused);
+            response = CompletableFuture.failedFuture(refused);
         }
-        return cancelling(
-                answer,
-                answer.exceptionally(failure -> answer(
+        return propagateCancel(
+                response,
+                response.exceptionally(failure -> respond(
                                 List.of(),
                                 List.of(),
-                                Map.of(0, ClientFailure.of(Causes.unwrapped(failure))),
+                                Map.of(0, ClientFailure.of(Causes.unwrap(failure))),
                                 List.of(),
                                 null))
-                        .thenApply(ClientAnswer::encoded));
+                        .thenApply(ProtocolResponse::encoded));
     }
 
-    private CompletableFuture<ClientAnswer> unchanging(ClientRequest request, Rights rights) {
-        if (request instanceof ClientRequest.Look look) {
-            return look(look.queues(), rights);
-        } else if (request instanceof ClientRequest.LookAtAll) {
-            return lookAtAll(rights);
+    private CompletableFuture<ProtocolResponse> handleReadOnly(ClientRequest request, ClientPermissions permissions) {
+        if (request instanceof ClientRequest.GetStats statsRequest) {
+            return getStats(statsRequest.queues(), permissions);
+        } else if (request instanceof ClientRequest.GetAllStats) {
+            return getAllStats(permissions);
         } else if (request instanceof ClientRequest.Browse browse) {
-            return browse(browse, rights);
+            return browse(browse, permissions);
         } else if (request instanceof ClientRequest.Read read) {
-            return read(read, rights);
+            return read(read, permissions);
         }
-        return await((ClientRequest.Await) request, rights);
+        return await((ClientRequest.Await) request, permissions);
     }
 
     /** Propagates the cancellation of {@code last} to {@code first}. */
-    private static <V> CompletableFuture<V> cancelling(CompletableFuture<?> first, CompletableFuture<V> last) {
+    private static <V> CompletableFuture<V> propagateCancel(CompletableFuture<?> first, CompletableFuture<V> last) {
         var unused = last.whenComplete((value, failure) -> first.cancel(false));
         return last;
     }
 
-    private static void check(Rights rights, ClientRole role, String queue) {
-        if (!rights.may(role, queue)) {
+    private static void check(ClientPermissions permissions, ClientRole role, String queue) {
+        if (!permissions.allows(role, queue)) {
             throw new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
                     + ", which the client's token does not have; grant it in the access file");
         }
     }
 
     /** Stats are visible with either the receive or the browse role. */
-    private static void checkSees(Rights rights, String queue) {
-        if (!rights.may(ClientRole.RECEIVE, queue)) {
-            check(rights, ClientRole.BROWSE, queue);
+    private static void checkStatsAccess(ClientPermissions permissions, String queue) {
+        if (!permissions.allows(ClientRole.RECEIVE, queue)) {
+            check(permissions, ClientRole.BROWSE, queue);
         }
     }
 
@@ -141,49 +141,50 @@ public final class ClientService {
     private static final class Outcomes {
         private final @Nullable Result[] results;
         private final @Nullable Throwable[] failures;
-        private final AtomicInteger left;
+        private final AtomicInteger remaining;
         private final CompletableFuture<Void> all = new CompletableFuture<>();
 
         Outcomes(int commands) {
             results = new Result[commands];
             failures = new Throwable[commands];
-            left = new AtomicInteger(commands);
+            remaining = new AtomicInteger(commands);
         }
 
-        void came(int place, @Nullable Result result, @Nullable Throwable failure) {
-            results[place] = result;
-            failures[place] = failure;
-            if (left.decrementAndGet() == 0) {
+        void complete(int position, @Nullable Result result, @Nullable Throwable failure) {
+            results[position] = result;
+            failures[position] = failure;
+            if (remaining.decrementAndGet() == 0) {
                 all.complete(null);
             }
         }
     }
 
-    private CompletableFuture<byte[]> apply(ClientRequest.Apply request, Rights rights) {
+    private CompletableFuture<byte[]> apply(ClientRequest.Apply request, ClientPermissions permissions) {
         List<Command> commands = request.batch().commands();
         var outcomes = new Outcomes(commands.size());
-        long deadline = System.nanoTime() + PATIENCE_NANOS;
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         List<Command> allowed = new ArrayList<>(commands.size());
-        List<Integer> places = new ArrayList<>(commands.size());
-        for (int place = 0; place < commands.size(); place++) {
+        List<Integer> positions = new ArrayList<>(commands.size());
+        for (int position = 0; position < commands.size(); position++) {
             try {
-                check(commands.get(place), rights);
-                allowed.add(new ClientCommand(request.session(), request.batch().serial(), place, commands.get(place)));
-                places.add(place);
+                check(commands.get(position), permissions);
+                allowed.add(new ClientCommand(
+                        request.session(), request.batch().serial(), position, commands.get(position)));
+                positions.add(position);
             } catch (RuntimeException refused) {
-                outcomes.came(place, null, refused);
+                outcomes.complete(position, null, refused);
             }
         }
-        List<CompletableFuture<Result>> answers = submit(allowed, deadline);
-        for (int i = 0; i < answers.size(); i++) {
-            int place = places.get(i);
-            var unused = answers.get(i).whenComplete((result, failure) -> outcomes.came(place, result, failure));
+        List<CompletableFuture<Result>> futures = submit(allowed, deadline);
+        for (int i = 0; i < futures.size(); i++) {
+            int position = positions.get(i);
+            var unused = futures.get(i).whenComplete((result, failure) -> outcomes.complete(position, result, failure));
         }
         return outcomes.all.thenCompose(done -> {
-            List<Body> atHand = bodies(outcomes, false);
-            return atHand != null
+            List<Body> cached = bodies(outcomes, false);
+            return cached != null
                     ? CompletableFuture.completedFuture(
-                            applied(commands, outcomes, atHand).encoded())
+                            applied(commands, outcomes, cached).encoded())
                     : CompletableFuture.supplyAsync(
                             () -> applied(commands, outcomes, Objects.requireNonNull(bodies(outcomes, true)))
                                     .encoded(),
@@ -206,9 +207,9 @@ public final class ClientService {
      * Checks that the client is authorized for the command, and that it is within the limits that a member would
      * enforce.
      */
-    private void check(Command command, Rights rights) {
-        check(rights, role(command), command.queue());
-        command.queues(other -> check(rights, ClientRole.SEND, other));
+    private void check(Command command, ClientPermissions permissions) {
+        check(permissions, role(command), command.queue());
+        command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
         long all = 0;
         for (int i = 0; i < command.bodies(); i++) {
             int size = command.body(i).payload().length;
@@ -222,68 +223,68 @@ public final class ClientService {
                         + " that the server accepts");
             }
         }
-        long bytes = received(command);
-        if (most(command) > 1 && (bytes == 0 || bytes > MOST_RECEIVED)) {
+        long bytes = maxFetchBytes(command);
+        if (maxFetchMessages(command) > 1 && (bytes == 0 || bytes > MAX_FETCH_BYTES)) {
             throw new IllegalArgumentException(
-                    "a client that fetches several messages must set a limit of at most " + MOST_RECEIVED + " bytes");
+                    "a client that fetches several messages must set a limit of at most " + MAX_FETCH_BYTES + " bytes");
         }
     }
 
     /** Returns the command's limit on fetched bytes, or 0 if it has none. */
-    private static long received(Command command) {
+    private static long maxFetchBytes(Command command) {
         return command instanceof Command.Take take
                 ? take.maxBytes()
                 : command instanceof DeliveryCommand.Lease lease ? lease.maxBytes() : 0;
     }
 
     /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
-    public long likelyBytes(ClientRequest request) {
+    public long estimateBytes(ClientRequest request) {
         if (!(request instanceof ClientRequest.Apply apply)) {
-            return request instanceof ClientRequest.Browse ? MOST_BROWSED : 0;
+            return request instanceof ClientRequest.Browse ? MAX_BROWSE_BYTES : 0;
         }
         long all = 0;
         for (Command command : apply.batch().commands()) {
-            all += likelyBytes(command, backend::figures);
+            all += estimateBytes(command, backend::queueStats);
         }
         return all;
     }
 
     /** Estimates the message bytes that this command fetches. */
-    static long likelyBytes(Command command, Function<String, @Nullable QueueFigures> known) {
-        long max = most(command);
-        QueueFigures figures = max == 0 ? null : known.apply(command.queue());
-        if (figures == null || figures.depth() == 0) {
+    static long estimateBytes(Command command, Function<String, @Nullable ReplicatedQueueStats> known) {
+        long max = maxFetchMessages(command);
+        ReplicatedQueueStats stats = max == 0 ? null : known.apply(command.queue());
+        if (stats == null || stats.depth() == 0) {
             return 0;
         }
-        long one = figures.bytes() / figures.depth();
-        return max == 1 ? one : Math.max(one, Math.min(one * max, received(command)));
+        long one = stats.bytes() / stats.depth();
+        return max == 1 ? one : Math.max(one, Math.min(one * max, maxFetchBytes(command)));
     }
 
     /** Returns the maximum number of messages that this command fetches. */
-    private static long most(Command command) {
+    private static long maxFetchMessages(Command command) {
         return command instanceof Command.Take take
                 ? take.max()
                 : command instanceof DeliveryCommand.Lease lease ? lease.max() : 0;
     }
 
     /** Returns the exception for a command that was skipped while later commands of its request were applied. */
-    public static OverloadedException passedOver() {
+    public static OverloadedException skippedException() {
         return new OverloadedException(
                 "not applied: the node that first received this request had no capacity for it, and later "
                         + "commands have since been applied; retry later");
     }
 
     /** Returns short descriptions of the request's commands that require the admin role. */
-    public static List<String> ofOperators(ClientRequest request) {
+    public static List<String> adminCommands(ClientRequest request) {
         return request instanceof ClientRequest.Apply apply
                 ? apply.batch().commands().stream()
-                        .filter(command -> isOfOperators(command))
+                        .filter(command -> isAdminCommand(command))
                         .map(command -> command.getClass().getSimpleName() + " " + command.queue())
                         .toList()
                 : List.of();
     }
 
-    private static boolean isOfOperators(Command command) {
+    private static boolean isAdminCommand(Command command) {
         try {
             return role(command) == ClientRole.ADMIN;
         } catch (IllegalArgumentException refused) {
@@ -299,7 +300,7 @@ public final class ClientService {
         } else if (command instanceof Command.Take
                 || command instanceof Command.PutBack
                 || command instanceof DeliveryCommand.Lease
-                || command instanceof DeliveryCommand.OfDeliveries) {
+                || command instanceof DeliveryCommand.SettleCommand) {
             return ClientRole.RECEIVE;
         }
         return command instanceof Command.Send
@@ -310,14 +311,14 @@ public final class ClientService {
     }
 
     /** Returns the fetched bodies, or null if {@code blocking} is false and one of them is not cached. */
-    private @Nullable List<Body> bodies(Outcomes outcomes, boolean waits) {
+    private @Nullable List<Body> bodies(Outcomes outcomes, boolean blocking) {
         List<Body> bodies = new ArrayList<>();
         for (Result result : outcomes.results) {
             boolean complete = true;
             if (result instanceof Result.Taken taken) {
-                complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), waits, bodies);
+                complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), blocking, bodies);
             } else if (result instanceof Result.Leased leased) {
-                complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), waits, bodies);
+                complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), blocking, bodies);
             }
             if (!complete) {
                 return null;
@@ -326,9 +327,9 @@ public final class ClientService {
         return bodies;
     }
 
-    private boolean read(long queue, long first, int count, boolean waits, List<Body> to) {
+    private boolean read(long queue, long first, int count, boolean blocking, List<Body> to) {
         for (long body = first; body < first + count; body++) {
-            if (!read(queue, body, waits, to) && !waits) {
+            if (!read(queue, body, blocking, to) && !blocking) {
                 return false;
             }
         }
@@ -336,9 +337,9 @@ public final class ClientService {
     }
 
     /** Returns false if the body is unavailable. An unreadable body is omitted. */
-    private boolean read(long queue, long body, boolean waits, List<Body> to) {
+    private boolean read(long queue, long body, boolean blocking, List<Body> to) {
         try {
-            var found = waits ? backend.body(queue, body) : backend.bodyAtHand(queue, body);
+            var found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
             if (found != null) {
                 to.add(new Body(queue, body, MessageCodec.encode(found)));
             }
@@ -348,7 +349,7 @@ public final class ClientService {
         }
     }
 
-    private ClientAnswer applied(List<Command> commands, Outcomes outcomes, List<Body> bodies) {
+    private ProtocolResponse applied(List<Command> commands, Outcomes outcomes, List<Body> bodies) {
         Set<String> queues = new LinkedHashSet<>();
         List<@Nullable Result> results = new ArrayList<>(commands.size());
         Map<Integer, ClientFailure> failures = new HashMap<>();
@@ -358,25 +359,25 @@ public final class ClientService {
             Throwable failure = outcomes.failures[i];
             results.add(outcomes.results[i]);
             if (failure != null) {
-                failures.put(i, ClientFailure.of(Causes.unwrapped(failure)));
+                failures.put(i, ClientFailure.of(Causes.unwrap(failure)));
             } else {
                 queues.add(command.queue());
                 receives |= outcomes.results[i] instanceof Result.Leased;
             }
         }
-        return answer(queues, results, failures, bodies, null, receives ? backend.secret() : 0, null);
+        return respond(queues, results, failures, bodies, null, receives ? backend.secret() : 0, null);
     }
 
-    private ClientAnswer answer(
+    private ProtocolResponse respond(
             Collection<String> queues,
             List<@Nullable Result> results,
             Map<Integer, ClientFailure> failures,
             List<Body> bodies,
             QueueBackend.@Nullable Messages messages) {
-        return answer(queues, results, failures, bodies, messages, 0, null);
+        return respond(queues, results, failures, bodies, messages, 0, null);
     }
 
-    private ClientAnswer answer(
+    private ProtocolResponse respond(
             Collection<String> queues,
             List<@Nullable Result> results,
             Map<Integer, ClientFailure> failures,
@@ -384,36 +385,38 @@ public final class ClientService {
             QueueBackend.@Nullable Messages messages,
             long secret,
             @Nullable NodeStatus status) {
-        Map<String, @Nullable QueueFigures> figures = new LinkedHashMap<>();
-        queues.forEach(queue -> figures.put(queue, backend.figures(queue)));
+        Map<String, @Nullable ReplicatedQueueStats> stats = new LinkedHashMap<>();
+        queues.forEach(queue -> stats.put(queue, backend.queueStats(queue)));
         String leader = status == null ? null : status.leaderHttpAddress();
-        return new ClientAnswer(
+        return new ProtocolResponse(
                 backend.formatLevel(),
                 secret,
                 leader == null ? "" : leader,
                 status == null ? "" : status.toString(),
-                figures,
+                stats,
                 results,
                 failures,
                 bodies,
                 messages);
     }
 
-    private CompletableFuture<ClientAnswer> look(List<String> asked, Rights rights) {
-        List<String> queues = new ArrayList<>(asked.size());
+    private CompletableFuture<ProtocolResponse> getStats(List<String> requested, ClientPermissions permissions) {
+        List<String> queues = new ArrayList<>(requested.size());
         Map<Integer, ClientFailure> refused = new HashMap<>();
-        for (int i = 0; i < asked.size(); i++) {
-            String queue = asked.get(i);
+        for (int i = 0; i < requested.size(); i++) {
+            String queue = requested.get(i);
             try {
-                checkSees(rights, queue);
+                checkStatsAccess(permissions, queue);
                 queues.add(queue);
-            } catch (NotAllowedException refusal) { // fails only this queue, because the others belong to other callers
-                refused.put(i + 1, ClientFailure.of(refusal));
+            } catch (
+                    NotAllowedException
+                            rejection) { // fails only this queue, because the others belong to other callers
+                refused.put(i + 1, ClientFailure.of(rejection));
             }
         }
-        boolean receives = queues.stream().anyMatch(queue -> rights.may(ClientRole.RECEIVE, queue));
-        return backend.readBarrier(System.nanoTime() + PATIENCE_NANOS)
-                .thenApply(upToDate -> answer(
+        boolean receives = queues.stream().anyMatch(queue -> permissions.allows(ClientRole.RECEIVE, queue));
+        return backend.readBarrier(System.nanoTime() + TIMEOUT_NANOS)
+                .thenApply(upToDate -> respond(
                         queues,
                         List.of(),
                         refused,
@@ -423,26 +426,26 @@ public final class ClientService {
                         currentStatus.get()));
     }
 
-    private CompletableFuture<ClientAnswer> lookAtAll(Rights rights) {
-        return backend.readBarrier(System.nanoTime() + PATIENCE_NANOS)
-                .thenCompose(upToDate -> look(
-                        backend.allFigures().stream()
-                                .map(QueueFigures::name)
-                                .filter(queue -> rights.may(ClientRole.BROWSE, queue))
+    private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
+        return backend.readBarrier(System.nanoTime() + TIMEOUT_NANOS)
+                .thenCompose(upToDate -> getStats(
+                        backend.allQueueStats().stream()
+                                .map(ReplicatedQueueStats::name)
+                                .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
                                 .toList(),
-                        rights));
+                        permissions));
     }
 
-    private CompletableFuture<ClientAnswer> browse(ClientRequest.Browse request, Rights rights) {
-        check(rights, ClientRole.BROWSE, request.queue());
-        int limit = Math.min(request.limit(), MOST_LISTED);
+    private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {
+        check(permissions, ClientRole.BROWSE, request.queue());
+        int limit = Math.min(request.limit(), MAX_BROWSE_MESSAGES);
         return backend.messages(request.queue(), request.states(), request.from(), limit)
                 .thenApplyAsync(
                         found -> {
                             List<Body> bodies = new ArrayList<>();
                             long size = 0;
                             for (StoredMessage message : found.messages()) {
-                                if (size > MOST_BROWSED) {
+                                if (size > MAX_BROWSE_BYTES) {
                                     break;
                                 }
                                 int before = bodies.size();
@@ -454,7 +457,7 @@ public final class ClientService {
                                     size += body.bytes().length;
                                 }
                             }
-                            return answer(List.of(request.queue()), List.of(), Map.of(), bodies, found);
+                            return respond(List.of(request.queue()), List.of(), Map.of(), bodies, found);
                         },
                         readers);
     }
@@ -462,8 +465,8 @@ public final class ClientService {
     /**
      * Verifies that the body belongs to the queue, because its location alone could refer to a message in any queue.
      */
-    private CompletableFuture<ClientAnswer> read(ClientRequest.Read request, Rights rights) {
-        check(rights, ClientRole.BROWSE, request.queue());
+    private CompletableFuture<ProtocolResponse> read(ClientRequest.Read request, ClientPermissions permissions) {
+        check(permissions, ClientRole.BROWSE, request.queue());
         return backend.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
                 .thenApplyAsync(
                         found -> {
@@ -477,25 +480,24 @@ public final class ClientService {
                                     read(request.bodyQueue(), request.body(), true, bodies);
                                 }
                             }
-                            return answer(List.of(), List.of(), Map.of(), bodies, null);
+                            return respond(List.of(), List.of(), Map.of(), bodies, null);
                         },
                         readers);
     }
 
-    private CompletableFuture<ClientAnswer> await(ClientRequest.Await request, Rights rights) {
-        check(rights, ClientRole.RECEIVE, request.queue());
+    private CompletableFuture<ProtocolResponse> await(ClientRequest.Await request, ClientPermissions permissions) {
+        check(permissions, ClientRole.RECEIVE, request.queue());
         var woken = new CompletableFuture<Void>();
         // Without the barrier, a member that is cut off from the leader would keep the client waiting while others have
         // messages.
-        var unused = backend.readBarrier(System.nanoTime() + PATIENCE_NANOS).whenComplete((upToDate, failure) -> {
+        var unused = backend.readBarrier(System.nanoTime() + TIMEOUT_NANOS).whenComplete((upToDate, failure) -> {
             if (failure == null) {
-                arrivals.await(
-                        woken, request.queue(), request.leases(), Math.min(request.millis(), LONGEST_WAIT_MILLIS));
+                arrivals.await(woken, request.queue(), request.leases(), Math.min(request.millis(), MAX_WAIT_MILLIS));
             } else {
                 woken.completeExceptionally(failure);
             }
         });
-        return cancelling(
-                woken, woken.thenApply(now -> answer(List.of(request.queue()), List.of(), Map.of(), List.of(), null)));
+        return propagateCancel(
+                woken, woken.thenApply(now -> respond(List.of(request.queue()), List.of(), Map.of(), List.of(), null)));
     }
 }

@@ -11,10 +11,10 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.remote.Servers.Told;
+import io.raftqueue.internal.remote.Servers.ServerReply;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
@@ -40,17 +40,17 @@ import org.jspecify.annotations.Nullable;
 /** The backend of a client, which reaches the cluster through its servers. */
 public final class RemoteReplica implements QueueBackend {
     private static final long TICK_MILLIS = 20;
-    private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long WAIT_MILLIS = 8_000;
+    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LONG_POLL_MILLIS = 8_000;
 
     /**
      * A long poll looks the same as a dead server. A periodic stats request distinguishes them, and also finds
      * messages.
      */
-    private static final long LOOK_MILLIS = 2_000;
+    private static final long PROBE_INTERVAL_MILLIS = 2_000;
 
     /** Reading stats older than this triggers a refresh. */
-    private static final long OLD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MAX_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final String name;
     private final Duration deadline;
@@ -59,11 +59,12 @@ public final class RemoteReplica implements QueueBackend {
     private final OpenCalls calls;
     private final Lifecycle lifecycle = new Lifecycle();
     private final Servers servers;
-    private final KnownQueues queues = new KnownQueues();
-    private final Bodies bodies = new Bodies();
-    private final RequestLine requests;
-    private final Looks looks;
-    private final List<BiConsumer<String, Supplier<RuntimeException>>> refused = new CopyOnWriteArrayList<>();
+    private final QueueStatsCache queues = new QueueStatsCache();
+    private final BodyCache bodies = new BodyCache();
+    private final RequestSender requests;
+    private final ReadBarrierBatcher readBarriers;
+    private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
+            new CopyOnWriteArrayList<>();
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
     private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
 
@@ -71,10 +72,10 @@ public final class RemoteReplica implements QueueBackend {
      * Servers accept client commands only when all members support level 6, although a server that has just started may
      * report less.
      */
-    private volatile int level = CommandCodec.THIRD_LEVEL;
+    private volatile int level = CommandCodec.LEVEL_6;
 
     private volatile long secret;
-    private volatile String situation = "";
+    private volatile String serverStatus = "";
 
     /**
      * Creates a backend that connects on first use.
@@ -98,40 +99,40 @@ public final class RemoteReplica implements QueueBackend {
         timer.setRemoveOnCancelPolicy(true);
         this.calls = new OpenCalls(name, heap);
         this.servers = new Servers("raftqueue-" + name, servers, tls, token, timer);
-        this.requests = new RequestLine(this.servers, lifecycle, queues::figures, told -> {
-            bodies.received(told.answer());
-            note(told);
+        this.requests = new RequestSender(this.servers, lifecycle, queues::figures, reply -> {
+            bodies.received(reply.response());
+            onResponse(reply);
         });
-        this.looks = new Looks(this.servers, this::note);
+        this.readBarriers = new ReadBarrierBatcher(this.servers, this::onResponse);
         var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(() -> calls.tick(System.nanoTime(), this::situationNow)),
+                DaemonThreads.repeatable(() -> calls.tick(System.nanoTime(), this::describeState)),
                 TICK_MILLIS,
                 TICK_MILLIS,
                 TimeUnit.MILLISECONDS);
         var unusedToo = timer.scheduleWithFixedDelay(
                 DaemonThreads.repeatable(() -> awaited.forEach(this::refresh)),
-                LOOK_MILLIS,
-                LOOK_MILLIS,
+                PROBE_INTERVAL_MILLIS,
+                PROBE_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
         DaemonThreads.named("raftqueue-" + name + "-requests")
                 .newThread(requests::run)
                 .start();
     }
 
-    private void note(Told told) {
-        noteServer(told);
-        queues.told(told);
+    private void onResponse(ServerReply reply) {
+        updateServerState(reply);
+        queues.update(reply);
     }
 
-    private void noteServer(Told told) {
-        ClientAnswer answer = told.answer();
-        level = Math.max(CommandCodec.THIRD_LEVEL, answer.level());
-        if (answer.secret() != 0) {
-            secret = answer.secret();
+    private void updateServerState(ServerReply reply) {
+        ProtocolResponse response = reply.response();
+        level = Math.max(CommandCodec.LEVEL_6, response.level());
+        if (response.secret() != 0) {
+            secret = response.secret();
         }
-        if (!answer.situation().isEmpty()) {
-            situation = answer.situation();
-            servers.prefer(answer.leader());
+        if (!response.statusLine().isEmpty()) {
+            serverStatus = response.statusLine();
+            servers.prefer(response.leader());
         }
     }
 
@@ -143,9 +144,9 @@ public final class RemoteReplica implements QueueBackend {
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
-        var call = new RequestLine.Asked(command, late, deadlineNanos);
-        if (calls.enter(call) && !requests.add(call)) {
-            call.refuse(ended());
+        var call = new RequestSender.CommandCall(command, late, deadlineNanos);
+        if (calls.admit(call) && !requests.add(call)) {
+            call.reject(closedException());
         }
         return call.caller;
     }
@@ -157,20 +158,20 @@ public final class RemoteReplica implements QueueBackend {
 
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
-        return look(null, deadlineNanos);
+        return requestStats(null, deadlineNanos);
     }
 
     @Override
     public CompletableFuture<Void> readBarrier(String queue, long deadlineNanos) {
-        return look(queue, deadlineNanos);
+        return requestStats(queue, deadlineNanos);
     }
 
-    private CompletableFuture<Void> look(@Nullable String queue, long deadlineNanos) {
+    private CompletableFuture<Void> requestStats(@Nullable String queue, long deadlineNanos) {
         OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
         if (lifecycle.isStopped()) {
-            call.fail(ended());
-        } else if (calls.enter(call)) {
-            looks.add(queue, call);
+            call.fail(closedException());
+        } else if (calls.admit(call)) {
+            readBarriers.add(queue, call);
         }
         return call.caller;
     }
@@ -182,71 +183,71 @@ public final class RemoteReplica implements QueueBackend {
     private void refresh(String queue) {
         if (!lifecycle.isStopped() && refreshing.add(queue)) {
             timer.execute(() -> {
-                var unused = look(queue, System.nanoTime() + deadline.toNanos())
+                var unused = requestStats(queue, System.nanoTime() + deadline.toNanos())
                         .whenComplete((done, failure) -> refreshing.remove(queue));
             });
         }
     }
 
     @Override
-    public @Nullable QueueFigures figures(String queue) {
-        if (queues.isOlder(queue, System.nanoTime() - OLD_NANOS)) {
+    public @Nullable ReplicatedQueueStats queueStats(String queue) {
+        if (queues.isOlder(queue, System.nanoTime() - MAX_STATS_AGE_NANOS)) {
             refresh(queue);
         }
         return queues.figures(queue);
     }
 
     @Override
-    public List<QueueFigures> allFigures() {
+    public List<ReplicatedQueueStats> allQueueStats() {
         return queues.all();
     }
 
-    /** Refreshes the stats of all queues that this client may browse, for {@link #allFigures}. */
-    public CompletableFuture<Void> lookAtAll() {
-        return ask(new ClientRequest.LookAtAll(), deadline.toNanos()).thenAccept(told -> {
-            noteServer(told);
-            queues.toldAll(told);
+    /** Refreshes the stats of all queues that this client may browse, for {@link #allQueueStats}. */
+    public CompletableFuture<Void> refreshAllStats() {
+        return sendReadOnly(new ClientRequest.GetAllStats(), deadline.toNanos()).thenAccept(reply -> {
+            updateServerState(reply);
+            queues.replaceAll(reply);
         });
     }
 
     /** Sends a read-only request. */
-    private CompletableFuture<Told> ask(ClientRequest request, long nanos) {
+    private CompletableFuture<ServerReply> sendReadOnly(ClientRequest request, long nanos) {
         long end = System.nanoTime() + nanos;
-        CompletableFuture<Told> answer =
-                servers.ask(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
+        CompletableFuture<ServerReply> response =
+                servers.sendAsync(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
         // An attempt on an unresponsive server may take far longer.
         Future<?> late = timer.schedule(
-                () -> answer.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
-        return answer.handle((told, failure) -> {
+                () -> response.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
+        return response.handle((reply, failure) -> {
             late.cancel(false);
             if (failure instanceof ClosedException) {
                 throw lifecycle.isStopped()
-                        ? ended()
+                        ? closedException()
                         : new NoLeaderException(
-                                "no server responded in time; nothing was changed, retry is safe: " + situationNow());
+                                "no server responded in time; nothing was changed, retry is safe: " + describeState());
             } else if (failure != null) {
                 throw failure instanceof CompletionException known ? known : new CompletionException(failure);
             }
-            ClientFailure refusal = told.answer().failures().get(0);
-            if (refusal != null) {
-                throw refusal.exception();
+            ClientFailure rejection = reply.response().failures().get(0);
+            if (rejection != null) {
+                throw rejection.exception();
             }
-            return told;
+            return reply;
         });
     }
 
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         if (limit == 0) {
-            QueueFigures figures = queues.figures(queue);
+            ReplicatedQueueStats figures = queues.figures(queue);
             return CompletableFuture.completedFuture(
                     new Messages(figures == null ? 0 : figures.uid(), List.of(), 0, Map.of()));
         }
-        return ask(new ClientRequest.Browse(queue, states, fromId, limit), deadline.toNanos())
-                .thenApply(told -> {
-                    note(told);
-                    bodies.seen(queue, told.answer());
-                    Messages found = told.answer().messages();
+        return sendReadOnly(new ClientRequest.Browse(queue, states, fromId, limit), deadline.toNanos())
+                .thenApply(reply -> {
+                    onResponse(reply);
+                    bodies.browsed(queue, reply.response());
+                    Messages found = reply.response().messages();
                     return found == null ? new Messages(0, List.of(), 0, Map.of()) : found;
                 });
     }
@@ -262,12 +263,12 @@ public final class RemoteReplica implements QueueBackend {
         if (received != null) {
             return received;
         }
-        Bodies.Seen seen = bodies.seen(bodyQueue, body);
+        BodyCache.BrowsedBody seen = bodies.browsed(bodyQueue, body);
         byte[] bytes = seen == null ? null : seen.bytes();
         if (seen != null && bytes == null) {
             var wanted = new ClientRequest.Read(seen.queue(), seen.id(), bodyQueue, body);
-            List<ClientAnswer.Body> found =
-                    ask(wanted, deadline.toNanos()).join().answer().bodies();
+            List<ProtocolResponse.Body> found =
+                    sendReadOnly(wanted, deadline.toNanos()).join().response().bodies();
             bytes = found.isEmpty() ? null : found.get(0).bytes();
         }
         if (bytes == null) {
@@ -277,13 +278,13 @@ public final class RemoteReplica implements QueueBackend {
     }
 
     @Override
-    public @Nullable MessageBody bodyAtHand(long bodyQueue, long body) {
+    public @Nullable MessageBody cachedBody(long bodyQueue, long body) {
         return bodies.received(bodyQueue, body);
     }
 
     @Override
-    public void wereRead(Result.Taken taken) {
-        bodies.wereRead(taken);
+    public void releaseBodies(Result.Taken taken) {
+        bodies.release(taken);
     }
 
     @Override
@@ -293,57 +294,59 @@ public final class RemoteReplica implements QueueBackend {
 
     /** Long-polls a server, once per queue. Afterwards the listeners check whether callers are still waiting. */
     @Override
-    public void awaited(String queue, boolean leases) {
+    public void watchQueue(String queue, boolean leases) {
         if (lifecycle.isStopped() || !awaited.add(queue)) {
             return;
         }
-        var unused = servers.ask(
-                        new ClientRequest.Await(queue, leases, WAIT_MILLIS), WAIT_MILLIS, () -> !lifecycle.isStopped())
-                .whenComplete((told, failure) -> {
+        var unused = servers.sendAsync(
+                        new ClientRequest.Await(queue, leases, LONG_POLL_MILLIS),
+                        LONG_POLL_MILLIS,
+                        () -> !lifecycle.isStopped())
+                .whenComplete((reply, failure) -> {
                     awaited.remove(queue);
-                    ClientFailure refusal =
-                            told == null ? null : told.answer().failures().get(0);
-                    Throwable why = refusal == null ? failure : refusal.exception();
-                    if (why == null) {
-                        queues.arrived(told);
-                    } else if (why instanceof NotAllowedException) {
-                        refused.forEach(each ->
-                                each.accept(queue, () -> new NotAllowedException(String.valueOf(why.getMessage()))));
+                    ClientFailure rejection =
+                            reply == null ? null : reply.response().failures().get(0);
+                    Throwable cause = rejection == null ? failure : rejection.exception();
+                    if (cause == null) {
+                        queues.onArrival(reply);
+                    } else if (cause instanceof NotAllowedException) {
+                        rejectionListeners.forEach(each ->
+                                each.accept(queue, () -> new NotAllowedException(String.valueOf(cause.getMessage()))));
                     } else {
-                        tellLater(queue);
+                        notifyLater(queue);
                     }
                 });
     }
 
     @Override
-    public void onRefusal(BiConsumer<String, Supplier<RuntimeException>> listener) {
-        refused.add(listener);
+    public void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener) {
+        rejectionListeners.add(listener);
     }
 
-    private void tellLater(String queue) {
-        var unused = timer.schedule(() -> queues.tell(queue), 1, TimeUnit.SECONDS);
+    private void notifyLater(String queue) {
+        var unused = timer.schedule(() -> queues.notifyListeners(queue), 1, TimeUnit.SECONDS);
     }
 
     @Override
     public boolean hasLeader() {
-        return servers.trouble().isEmpty();
+        return servers.lastError().isEmpty();
     }
 
     @Override
     public List<String> notReady() {
-        String trouble = servers.trouble();
-        return trouble.isEmpty() ? List.of() : List.of(trouble);
+        String lastError = servers.lastError();
+        return lastError.isEmpty() ? List.of() : List.of(lastError);
     }
 
     @Override
-    public String situationNow() {
-        String trouble = servers.trouble();
+    public String describeState() {
+        String lastError = servers.lastError();
         return "a client of " + servers
-                + (trouble.isEmpty() ? "" : "; the last error was " + trouble)
-                + (situation.isEmpty() ? "" : "; last known status: " + situation);
+                + (lastError.isEmpty() ? "" : "; the last error was " + lastError)
+                + (serverStatus.isEmpty() ? "" : "; last known status: " + serverStatus);
     }
 
-    private ClosedException ended() {
+    private ClosedException closedException() {
         return new ClosedException("not applied: client " + name + " is closed");
     }
 
@@ -354,8 +357,8 @@ public final class RemoteReplica implements QueueBackend {
             return;
         }
         try {
-            requests.close(FINISH_NANOS, this::ended);
-            calls.close(this::ended); // first, because it knows which calls may have been applied
+            requests.close(DRAIN_TIMEOUT_NANOS, this::closedException);
+            calls.close(this::closedException); // first, because it knows which calls may have been applied
             servers.close();
             timer.shutdownNow();
             heap.close();

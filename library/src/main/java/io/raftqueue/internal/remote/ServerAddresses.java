@@ -18,15 +18,15 @@ public record ServerAddresses(List<HostPort> all, boolean https) {
     public static ServerAddresses parse(List<String> servers) {
         List<HostPort> parsed = new ArrayList<>();
         Set<String> schemes = new HashSet<>();
-        for (String several : servers) {
-            if (several == null) {
+        for (String list : servers) {
+            if (list == null) {
                 throw new IllegalArgumentException(
                         "a server is null: set the variable or property that has its address, such as http://localhost:3000");
             }
-            for (String each : several.split("[,;\\s]+", -1)) {
-                if (!each.isEmpty()) {
-                    schemes.add(scheme(each));
-                    parsed.add(address(each));
+            for (String entry : list.split("[,;\\s]+", -1)) {
+                if (!entry.isEmpty()) {
+                    schemes.add(scheme(entry));
+                    parsed.add(address(entry));
                 }
             }
         }
@@ -52,6 +52,6 @@ public record ServerAddresses(List<HostPort> all, boolean https) {
 
     private static HostPort address(String server) {
         String bare = server.replaceFirst("^\\w+://", "").replaceFirst("/+$", "");
-        return HostPort.parse("server", bare, HostPort.Use.TO_REACH);
+        return HostPort.parse("server", bare, HostPort.Use.CONNECT);
     }
 }

@@ -4,11 +4,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.ClosedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.httpclient.ClientResponse;
+import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
-import io.raftqueue.internal.httpclient.ErrorAnswers;
-import io.raftqueue.internal.httpclient.HttpAnswer;
+import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
-import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.LimitedWarnings;
@@ -37,18 +37,18 @@ import org.slf4j.LoggerFactory;
  */
 final class Servers implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Servers.class);
-    private static final long FIRST_PATIENCE_MILLIS = 2_000;
-    private static final long LONGEST_PATIENCE_MILLIS = 16_000;
+    private static final long INITIAL_TIMEOUT_MILLIS = 2_000;
+    private static final long MAX_TIMEOUT_MILLIS = 16_000;
 
     /** The assumed minimum throughput of a busy network: 10 MB/s. */
-    private static final long BYTES_A_MILLI = 10_000;
+    private static final long BYTES_PER_MILLI = 10_000;
 
     /** Callers that wait for a message have no deadline, so an outage is logged after this time. */
-    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long OUTAGE_WARNING_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long FIRST_PAUSE_MILLIS = 20;
-    private static final long LONGEST_PAUSE_MILLIS = 1_000;
+    private static final long AVOID_UNRESPONSIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long INITIAL_BACKOFF_MILLIS = 20;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
     private static final int FORBIDDEN = 403;
     private static final int UNAUTHORIZED = 401;
     private static final int TOO_LARGE = 413;
@@ -61,9 +61,9 @@ final class Servers implements AutoCloseable {
      * @param attempts the number of attempts across all servers
      * @param requestedAt the {@link System#nanoTime()} of the successful attempt
      */
-    record Told(ClientAnswer answer, int tries, long asked) {}
+    record ServerReply(ProtocolResponse response, int attempts, long requestedAt) {}
 
-    private final LimitedWarnings silences = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings outageWarnings = new LimitedWarnings(1, LOG::warn);
     private final List<ConnectionPool> servers;
     private final Supplier<@Nullable String> token;
     private final ExecutorService threads;
@@ -71,12 +71,12 @@ final class Servers implements AutoCloseable {
     private volatile int current;
 
     /** The last unresponsive server, and since when. The leader may be reachable only by other members. */
-    private volatile int silent = -1;
+    private volatile int unresponsive = -1;
 
-    private volatile long silentSince;
+    private volatile long unresponsiveSince;
 
     /** Why the last request got no response, or empty if it got one. */
-    private volatile String trouble = "no server has been contacted yet";
+    private volatile String lastError = "no server has been contacted yet";
 
     /**
      * Creates the connections to one cluster.
@@ -98,24 +98,24 @@ final class Servers implements AutoCloseable {
     }
 
     /** Thrown when no attempt was or will be applied. The message is the last server's reason. */
-    static final class NotNow extends RuntimeException {
+    static final class NotApplied extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        NotNow(String why) {
-            super(why, null, false, false);
+        NotApplied(String reason) {
+            super(reason, null, false, false);
         }
     }
 
     /** A transient failure of one attempt. */
-    private static final class Trouble extends Exception {
+    private static final class AttemptFailure extends Exception {
         private static final long serialVersionUID = 1L;
 
         /** Whether this attempt may have been applied. */
-        private final boolean doubtful;
+        private final boolean outcomeUnknown;
 
-        Trouble(String why, boolean doubtful) {
-            super(why, null, false, false);
-            this.doubtful = doubtful;
+        AttemptFailure(String reason, boolean outcomeUnknown) {
+            super(reason, null, false, false);
+            this.outcomeUnknown = outcomeUnknown;
         }
     }
 
@@ -127,38 +127,39 @@ final class Servers implements AutoCloseable {
      * @throws NotApplied if the request is a write and this server definitely did not apply it
      * @throws io.raftqueue.RaftQueueException if the client is not authorized, or the response is no longer wanted
      */
-    Told askNow(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
+    ServerReply send(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
         byte[] bytes = request.encoded();
-        boolean changes = request instanceof ClientRequest.Apply;
-        boolean doubtful = false;
-        long begun = System.nanoTime();
-        long patience = FIRST_PATIENCE_MILLIS + bytes.length / BYTES_A_MILLI;
-        long pause = FIRST_PAUSE_MILLIS;
-        for (int tries = 1; closing.getCount() > 0 && wanted.getAsBoolean(); tries++) {
+        boolean isWrite = request instanceof ClientRequest.Apply;
+        boolean outcomeUnknown = false;
+        long startNanos = System.nanoTime();
+        long timeoutMillis = INITIAL_TIMEOUT_MILLIS + bytes.length / BYTES_PER_MILLI;
+        long backoffMillis = INITIAL_BACKOFF_MILLIS;
+        for (int attempts = 1; closing.getCount() > 0 && wanted.getAsBoolean(); attempts++) {
             int server = Math.floorMod(current, servers.size());
-            long asked = System.nanoTime();
+            long requestedAt = System.nanoTime();
             try {
-                ClientAnswer answer = lasting(post(server, bytes, waitMillis, patience), doubtful);
-                trouble = "";
-                return new Told(answer, tries, asked);
-            } catch (Trouble e) {
-                leave(server, String.valueOf(e.getMessage()));
-                doubtful |= changes && e.doubtful;
+                ProtocolResponse response =
+                        decodeDefinitive(post(server, bytes, waitMillis, timeoutMillis), outcomeUnknown);
+                lastError = "";
+                return new ServerReply(response, attempts, requestedAt);
+            } catch (AttemptFailure e) {
+                failOver(server, String.valueOf(e.getMessage()));
+                outcomeUnknown |= isWrite && e.outcomeUnknown;
             }
-            if (tries > servers.size() && System.nanoTime() - begun > SILENCE_NANOS) {
-                silences.add(
-                        "no server is responding, still retrying; the last error was " + trouble, System.nanoTime());
+            if (attempts > servers.size() && System.nanoTime() - startNanos > OUTAGE_WARNING_NANOS) {
+                outageWarnings.add(
+                        "no server is responding, still retrying; the last error was " + lastError, System.nanoTime());
             }
-            if (changes && !doubtful) {
-                throw new NotNow(trouble);
+            if (isWrite && !outcomeUnknown) {
+                throw new NotApplied(lastError);
             }
-            patience = Math.min(2 * patience, Math.max(patience, LONGEST_PATIENCE_MILLIS));
-            if (tries % servers.size() == 0) {
-                pause(pause);
-                pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+            timeoutMillis = Math.min(2 * timeoutMillis, Math.max(timeoutMillis, MAX_TIMEOUT_MILLIS));
+            if (attempts % servers.size() == 0) {
+                backOff(backoffMillis);
+                backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
             }
         }
-        throw doubtful
+        throw outcomeUnknown
                 ? new OutcomeUnknownException(
                         "outcome unknown: the client was closed before a server responded; it may have "
                                 + "been applied")
@@ -166,26 +167,26 @@ final class Servers implements AutoCloseable {
     }
 
     /** Runs {@link #send} on another thread, which completes the future. */
-    CompletableFuture<Told> ask(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
-        var answer = new CompletableFuture<Told>();
+    CompletableFuture<ServerReply> sendAsync(ClientRequest request, long waitMillis, BooleanSupplier wanted) {
+        var response = new CompletableFuture<ServerReply>();
         try {
             threads.execute(() -> {
                 try {
-                    answer.complete(askNow(request, waitMillis, wanted));
+                    response.complete(send(request, waitMillis, wanted));
                 } catch (RuntimeException | Error e) {
-                    answer.completeExceptionally(e);
+                    response.completeExceptionally(e);
                 }
             });
         } catch (RejectedExecutionException closed) {
-            answer.completeExceptionally(new ClosedException("the response is no longer needed"));
+            response.completeExceptionally(new ClosedException("the response is no longer needed"));
         } catch (OutOfMemoryError e) {
-            answer.completeExceptionally(new OverloadedException("not sent: " + e.getMessage() + "; retry later"));
+            response.completeExceptionally(new OverloadedException("not sent: " + e.getMessage() + "; retry later"));
         }
-        return answer;
+        return response;
     }
 
     /** Backs off for the given time, or until the client is closed. */
-    void pause(long millis) {
+    void backOff(long millis) {
         try {
             boolean unused = closing.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -196,70 +197,70 @@ final class Servers implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Reply(int status, byte[] body) {}
 
-    private Reply post(int server, byte[] body, long waitMillis, long patience) throws Trouble {
-        String shown = token();
-        List<String> headers = shown == null
+    private Reply post(int server, byte[] body, long waitMillis, long timeoutMillis) throws AttemptFailure {
+        String bearerToken = token();
+        List<String> headers = bearerToken == null
                 ? List.of("Content-Type", BYTES)
-                : List.of("Content-Type", BYTES, "Authorization", "Bearer " + shown);
+                : List.of("Content-Type", BYTES, "Authorization", "Bearer " + bearerToken);
         var request = new HttpRequest("POST", "/client", headers, body);
-        try (HttpAnswer answer =
-                servers.get(server).send(request, (int) (waitMillis + patience), waitMillis + 2 * patience)) {
-            return new Reply(answer.status(), answer.readAllBytes());
+        try (ClientResponse response =
+                servers.get(server).send(request, (int) (waitMillis + timeoutMillis), waitMillis + 2 * timeoutMillis)) {
+            return new Reply(response.status(), response.readAllBytes());
         } catch (IOException e) {
-            silent = server;
-            silentSince = System.nanoTime();
-            String why = NoAnswer.reason(
+            unresponsive = server;
+            unresponsiveSince = System.nanoTime();
+            String reason = ConnectionErrors.reason(
                     e, "give the ca.pem of its cluster by tls(Tls.trust(file))", "begin its address with http://");
-            throw new Trouble(why, !(e instanceof NotSentException));
+            throw new AttemptFailure(reason, !(e instanceof NotSentException));
         } catch (RuntimeException | Error e) {
-            throw unread(e);
+            throw readFailure(e);
         }
     }
 
-    private @Nullable String token() throws Trouble {
-        String given;
+    private @Nullable String token() throws AttemptFailure {
+        String supplied;
         try {
-            given = token.get();
+            supplied = token.get();
         } catch (Throwable e) { // thrown by application code
-            throw new Trouble("the token supplier failed: " + e, false);
+            throw new AttemptFailure("the token supplier failed: " + e, false);
         } finally {
             boolean unused = Thread.interrupted(); // an interrupt left by the supplier would close every connection
         }
-        if (given != null && !given.strip().chars().allMatch(c -> c > ' ' && c < 127)) {
-            throw new Trouble("the token contains whitespace or a character that is not printable ASCII", false);
+        if (supplied != null && !supplied.strip().chars().allMatch(c -> c > ' ' && c < 127)) {
+            throw new AttemptFailure("the token contains whitespace or a character that is not printable ASCII", false);
         }
-        return given == null ? null : given.strip();
+        return supplied == null ? null : supplied.strip();
     }
 
     /** Retries after an error such as OutOfMemoryError, because the fetched messages would otherwise be lost. */
-    private static Trouble unread(Throwable failure) {
+    private static AttemptFailure readFailure(Throwable failure) {
         LOG.error("a server's response could not be read; retrying", failure);
-        return new Trouble(String.valueOf(failure), true);
+        return new AttemptFailure(String.valueOf(failure), true);
     }
 
     /**
      * @param outcomeUnknown whether an earlier attempt may have been applied
      */
-    private ClientAnswer lasting(Reply answer, boolean doubtful) throws Trouble {
-        if (answer.status() != OK) {
-            throw refusal(answer, doubtful);
+    private ProtocolResponse decodeDefinitive(Reply response, boolean outcomeUnknown) throws AttemptFailure {
+        if (response.status() != OK) {
+            throw rejection(response, outcomeUnknown);
         }
-        ClientAnswer read;
+        ProtocolResponse read;
         try {
-            read = ClientAnswer.decode(answer.body());
+            read = ProtocolResponse.decode(response.body());
         } catch (MalformedBytesException e) {
-            throw new Trouble(String.valueOf(e.getMessage()), true);
+            throw new AttemptFailure(String.valueOf(e.getMessage()), true);
         } catch (RuntimeException | Error e) {
-            throw unread(e);
+            throw readFailure(e);
         }
-        ClientFailure forNow = null;
+        ClientFailure transientFailure = null;
         boolean unknown = read.failures().size() < read.results().size();
         for (ClientFailure each : read.failures().values()) {
-            forNow = each.isForNow() ? each : forNow;
-            unknown |= each.kind() != ClientFailure.Kind.NOT_NOW;
+            transientFailure = each.isTransient() ? each : transientFailure;
+            unknown |= each.kind() != ClientFailure.Kind.UNAVAILABLE;
         }
-        if (forNow != null) {
-            throw new Trouble(forNow.text(), unknown);
+        if (transientFailure != null) {
+            throw new AttemptFailure(transientFailure.text(), unknown);
         }
         return read;
     }
@@ -268,43 +269,43 @@ final class Servers implements AutoCloseable {
      * Handles the rejection of a whole request by a node or proxy. Returns the exception for the callers, or throws to
      * fail over.
      */
-    private RuntimeException refusal(Reply answer, boolean doubtful) throws Trouble {
-        int status = answer.status();
-        String detail = problem(answer, "detail", "not a response from a RaftQueue server");
+    private RuntimeException rejection(Reply response, boolean outcomeUnknown) throws AttemptFailure {
+        int status = response.status();
+        String detail = problem(response, "detail", "not a response from a RaftQueue server");
         ClientFailure.Kind kind = switch (status) {
             case UNAUTHORIZED, FORBIDDEN -> ClientFailure.Kind.NOT_ALLOWED;
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
-            default -> ClientFailure.Kind.NOT_NOW;
+            default -> ClientFailure.Kind.UNAVAILABLE;
         };
         if (kind == ClientFailure.Kind.TOO_LARGE
-                && doubtful) { // a retry would never succeed, and would block all later requests
-            return refusedAgain("HTTP " + status + ": " + detail);
-        } else if (kind == ClientFailure.Kind.NOT_NOW || doubtful) {
-            boolean open = ErrorAnswers.leavesOutcomeOpen(status, problem(answer, "type", ""));
-            throw new Trouble("HTTP " + status + ": " + detail, open);
+                && outcomeUnknown) { // a retry would never succeed, and would block all later requests
+            return rejectedOnRetry("HTTP " + status + ": " + detail);
+        } else if (kind == ClientFailure.Kind.UNAVAILABLE || outcomeUnknown) {
+            boolean open = ErrorResponses.isOutcomeUnknown(status, problem(response, "type", ""));
+            throw new AttemptFailure("HTTP " + status + ": " + detail, open);
         }
-        trouble = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";
+        lastError = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";
         return new ClientFailure(kind, "not applied: " + detail).exception();
     }
 
     /** A rejection reveals nothing about an earlier attempt whose response was lost. */
-    static OutcomeUnknownException refusedAgain(String why) {
+    static OutcomeUnknownException rejectedOnRetry(String reason) {
         return new OutcomeUnknownException(
                 "outcome unknown: it may have been applied, but the response was lost; the retry was " + "rejected ("
-                        + why + ")");
+                        + reason + ")");
     }
 
-    private void leave(int server, String why) {
-        trouble = servers.get(server).server() + ": " + why;
-        servers.get(server).leave();
+    private void failOver(int server, String reason) {
+        lastError = servers.get(server).server() + ": " + reason;
+        servers.get(server).discardIdle();
         if (Math.floorMod(current, servers.size()) == server) {
             current = server + 1;
         }
     }
 
-    private static String problem(Reply answer, String field, String otherwise) {
+    private static String problem(Reply response, String field, String otherwise) {
         try {
-            String text = Problems.JSON.readTree(answer.body()).path(field).asText("");
+            String text = Problems.JSON.readTree(response.body()).path(field).asText("");
             return text.isEmpty() ? otherwise : text;
         } catch (IOException noJson) {
             return otherwise;
@@ -319,7 +320,7 @@ final class Servers implements AutoCloseable {
     /** Switches to this server if it is a configured one, because the leader responds faster. */
     void prefer(String address) {
         for (int i = 0; i < servers.size() && !address.isEmpty(); i++) {
-            boolean avoided = i == silent && System.nanoTime() - silentSince < SILENT_NANOS;
+            boolean avoided = i == unresponsive && System.nanoTime() - unresponsiveSince < AVOID_UNRESPONSIVE_NANOS;
             if (address.equals(servers.get(i).server().toString()) && !avoided) {
                 current = i;
             }
@@ -331,8 +332,8 @@ final class Servers implements AutoCloseable {
     }
 
     /** Returns why the last request got no response, or an empty string if it got one. */
-    String trouble() {
-        return trouble;
+    String lastError() {
+        return lastError;
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -23,39 +23,39 @@ final class WaitingClients {
     private static final long TURN_MILLIS = 10;
 
     /** One client. */
-    private static final class Waiting {
+    private static final class Waiter {
         private final CompletableFuture<Void> woken;
         private final boolean leases;
 
-        Waiting(CompletableFuture<Void> woken, boolean leases) {
+        Waiter(CompletableFuture<Void> woken, boolean leases) {
             this.woken = woken;
             this.leases = leases;
         }
     }
 
     /** The clients that wait for one queue. */
-    private final class Line {
+    private final class ClientWaitQueue {
         @GuardedBy("this")
-        private final Set<Waiting> waiting = new LinkedHashSet<>();
+        private final Set<Waiter> waiting = new LinkedHashSet<>();
 
         @GuardedBy("this")
         private int woken;
 
         @GuardedBy("this")
-        private boolean gone;
+        private boolean retired;
 
         @GuardedBy("this")
         void dropIfUnused(String queue) {
-            gone = waiting.isEmpty() && woken == 0;
-            if (gone) {
-                lines.remove(queue, this);
+            retired = waiting.isEmpty() && woken == 0;
+            if (retired) {
+                waitQueues.remove(queue, this);
             }
         }
     }
 
     private final QueueBackend backend;
     private final ScheduledExecutorService timer;
-    private final Map<String, Line> lines = new ConcurrentHashMap<>();
+    private final Map<String, ClientWaitQueue> waitQueues = new ConcurrentHashMap<>();
 
     WaitingClients(QueueBackend backend, ScheduledExecutorService timer) {
         this.backend = backend;
@@ -65,58 +65,58 @@ final class WaitingClients {
 
     /** Completes {@code woken} when messages may be available for this client, or on timeout. */
     void await(CompletableFuture<Void> woken, String queue, boolean leases, long millis) {
-        var client = new Waiting(woken, leases);
+        var client = new Waiter(woken, leases);
         while (true) {
-            Line line = lines.computeIfAbsent(queue, name -> new Line());
-            synchronized (line) {
-                if (line.gone) {
+            ClientWaitQueue waitQueue = waitQueues.computeIfAbsent(queue, name -> new ClientWaitQueue());
+            synchronized (waitQueue) {
+                if (waitQueue.retired) {
                     continue;
                 }
-                line.waiting.add(client);
+                waitQueue.waiting.add(client);
             }
             ScheduledFuture<?> end = timer.schedule(() -> client.woken.complete(null), millis, TimeUnit.MILLISECONDS);
             var unused = client.woken.whenComplete((done, failure) -> {
                 end.cancel(false);
-                leave(queue, line, client);
+                leave(queue, waitQueue, client);
             });
             wake(queue);
             return;
         }
     }
 
-    private void leave(String queue, Line line, Waiting client) {
-        synchronized (line) {
-            line.waiting.remove(client);
-            line.dropIfUnused(queue);
+    private void leave(String queue, ClientWaitQueue waitQueue, Waiter client) {
+        synchronized (waitQueue) {
+            waitQueue.waiting.remove(client);
+            waitQueue.dropIfUnused(queue);
         }
     }
 
     /** Wakes as many clients as there are messages. Never blocks. */
     private void wake(String queue) {
-        Line line = lines.get(queue);
-        if (line == null) {
+        ClientWaitQueue waitQueue = waitQueues.get(queue);
+        if (waitQueue == null) {
             return;
         }
-        List<Waiting> next = new ArrayList<>(1);
-        synchronized (line) {
-            QueueFigures figures = line.waiting.isEmpty() ? null : backend.figures(queue);
-            Iterator<Waiting> waiting = line.waiting.iterator();
+        List<Waiter> next = new ArrayList<>(1);
+        synchronized (waitQueue) {
+            ReplicatedQueueStats figures = waitQueue.waiting.isEmpty() ? null : backend.queueStats(queue);
+            Iterator<Waiter> waiting = waitQueue.waiting.iterator();
             while (figures != null && waiting.hasNext()) {
-                Waiting first = waiting.next();
-                if (figures.available(first.leases) <= line.woken) {
+                Waiter first = waiting.next();
+                if (figures.available(first.leases) <= waitQueue.woken) {
                     break;
                 }
                 waiting.remove();
-                line.woken++;
+                waitQueue.woken++;
                 next.add(first);
             }
         }
         if (!next.isEmpty()) {
             var unused = timer.schedule(
                     () -> {
-                        synchronized (line) {
-                            line.woken -= next.size();
-                            line.dropIfUnused(queue);
+                        synchronized (waitQueue) {
+                            waitQueue.woken -= next.size();
+                            waitQueue.dropIfUnused(queue);
                         }
                         wake(queue);
                     },

@@ -17,7 +17,7 @@
  * responses and complete the callers. The only user code that runs on them is the token supplier.
  *
  * <p>Invariants: a command is applied once, no matter how often and through which servers it is sent
- * ({@code ClientThroughTroubleTest}); a client behaves like a member ({@code LeasesTest}, {@code WorkerTest}).
+ * ({@code ClientFaultToleranceTest}); a client behaves like a member ({@code LeasesTest}, {@code WorkerTest}).
  */
 @NullMarked
 package io.raftqueue.internal.remote;

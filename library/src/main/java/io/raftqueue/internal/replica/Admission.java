@@ -5,8 +5,8 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.replica.call.HeapRoom;
-import io.raftqueue.internal.replica.status.Facts;
+import io.raftqueue.internal.replica.call.HeapCapacity;
+import io.raftqueue.internal.replica.status.ReplicaView;
 import org.jspecify.annotations.Nullable;
 
 /** Admission control for this node's calls. Thread-safe, and never waits for the Raft thread. */
@@ -21,28 +21,29 @@ final class Admission {
      * Returns the exception with which this member rejects the command, or null if it accepts it.
      *
      * @param command null for a read, which only a removed member rejects
-     * @param growth see {@link HeapRoom#growth}
+     * @param growth see {@link HeapCapacity#growth}
      * @param f the node's last published state
      */
     @Nullable
-    RaftQueueException refusal(@Nullable Command command, long growth, Facts f) {
+    RaftQueueException rejection(@Nullable Command command, long growth, ReplicaView f) {
         Configuration configuration = f.configuration();
         if (f.removed() && configuration != null) {
-            return Membership.removal(core.world.self().name(), configuration, f.leader());
+            return Membership.removedException(core.env.self().name(), configuration, f.leader());
         }
         if (command == null) {
             return null;
         }
-        RaftQueueException noHeap = core.heap.refusal(command, growth);
-        if (noHeap != null) {
-            return noHeap;
+        RaftQueueException heapFull = core.heap.rejection(command, growth);
+        if (heapFull != null) {
+            return heapFull;
         }
         if (f.storageFull() && command.needsDiskSpace()) {
-            return new StorageFullException("not stored: "
-                    + f.sendsRefused(core.world.self().name()) + "; takes still work; free some space there and retry");
+            return new StorageFullException(
+                    "not stored: " + f.sendRejectionReason(core.env.self().name())
+                            + "; takes still work; free some space there and retry");
         }
         if (f.full()) { // the log cannot append, so the state cannot change
-            return core.disk.refusal();
+            return core.disk.diskFullException();
         }
         return null;
     }

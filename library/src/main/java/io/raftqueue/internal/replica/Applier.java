@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Applier {
     /** Limits the entries applied in one batch, so that a long backlog does not delay heartbeats. */
-    private static final int AT_ONCE = 4_096;
+    private static final int MAX_ENTRIES_PER_BATCH = 4_096;
 
-    private static final int BYTES_AT_ONCE = 8 << 20;
+    private static final int MAX_BYTES_PER_BATCH = 8 << 20;
 
-    private static final long NEW_MILLIS = 1_000;
+    private static final long RECENT_MILLIS = 1_000;
 
     private final ReplicaCore core;
     private final UUID self;
@@ -37,7 +37,7 @@ final class Applier {
 
     Applier(ReplicaCore core) {
         this.core = core;
-        this.self = core.world.self().incarnation();
+        this.self = core.env.self().incarnation();
     }
 
     QueueState state() {
@@ -45,7 +45,7 @@ final class Applier {
     }
 
     /** Whether there are committed entries that can be applied now. */
-    boolean behind() {
+    boolean hasBacklog() {
         return !core.snapshots.encoding() && state.appliedIndex() < core.consensus.commitIndex();
     }
 
@@ -54,25 +54,25 @@ final class Applier {
         try {
             state = QueueState.restore(snapshot.state());
         } catch (MalformedBytesException e) {
-            throw ofAnotherRelease("the snapshot of entry " + snapshot.index(), e);
+            throw incompatibleRelease("the snapshot of entry " + snapshot.index(), e);
         }
-        core.stored.reset(state);
-        core.restored.applied(snapshot.term());
+        core.stateWatcher.reset(state);
+        core.restoreMarker.onRecorded(snapshot.term());
     }
 
     /** Applies the next committed entries. {@link #hasBacklog()} reports whether more remain. */
     void apply() {
-        if (!behind()) {
+        if (!hasBacklog()) {
             return;
         }
         long applied = state.appliedIndex();
-        long most = Math.min(core.consensus.commitIndex(), applied + AT_ONCE);
+        long lastToApply = Math.min(core.consensus.commitIndex(), applied + MAX_ENTRIES_PER_BATCH);
         long bytes = 0;
-        for (Entry entry : core.log.entries(applied + 1, most, BYTES_AT_ONCE)) {
+        for (Entry entry : core.log.entries(applied + 1, lastToApply, MAX_BYTES_PER_BATCH)) {
             bytes += entry.payload().length;
             apply(entry);
         }
-        core.reads.applied(state.appliedIndex());
+        core.reads.onApplied(state.appliedIndex());
         core.forwarded.pump();
         core.snapshots.applied(bytes);
     }
@@ -80,13 +80,13 @@ final class Applier {
     private void apply(Entry entry) {
         if (entry.internal()) {
             if (applyInternal(entry, state) != null) {
-                sessionMayHaveEnded();
-            } else if (InternalEntryCodec.restored(entry.payload())) {
-                core.stored.reset(state);
-                core.restored.applied(entry.term());
+                checkSessionEnded();
+            } else if (InternalEntryCodec.marksRestore(entry.payload())) {
+                core.stateWatcher.reset(state);
+                core.restoreMarker.onRecorded(entry.term());
             }
-            if (InternalEntryCodec.calendarAhead(entry.payload()) >= 0) {
-                core.deliveries.calendarMoved(core.now());
+            if (InternalEntryCodec.wallClockOffset(entry.payload()) >= 0) {
+                core.deliveries.onWallClockAdvanced(core.now());
             }
             return;
         }
@@ -94,43 +94,44 @@ final class Applier {
         try {
             batch = CommandCodec.decode(entry.payload());
         } catch (MalformedBytesException e) {
-            throw ofAnotherRelease("entry " + entry.index(), e);
+            throw incompatibleRelease("entry " + entry.index(), e);
         }
-        boolean own = batch.node().equals(self);
+        boolean isLocal = batch.node().equals(self);
         Command last = batch.commands().get(batch.commands().size() - 1);
-        if (!own && last.needsDiskSpace() && isNew(entry)) { // another member sent it just now
-            core.clocks.sent(core.membership.nameOf(batch.node()), last.body(0).sentAtMillis(), core.now());
+        if (!isLocal && last.needsDiskSpace() && isRecent(entry)) { // another member sent it just now
+            core.clocks.recordSendTime(
+                    core.membership.nameOf(batch.node()), last.body(0).sentAtMillis(), core.now());
         }
-        Outcome outcome = state.apply(entry.index(), entry.time(), batch, core.stored);
+        Outcome outcome = state.apply(entry.index(), entry.time(), batch, core.stateWatcher);
         if (outcome instanceof Outcome.Fenced || outcome instanceof Outcome.Gap) {
             core.forwarded.forget(batch.node(), batch.epoch());
         }
-        if (!own && outcome instanceof Outcome.Applied applied) {
-            keepForClients(batch, applied.results());
+        if (!isLocal && outcome instanceof Outcome.Applied applied) {
+            retainForClients(batch, applied.results());
         }
-        if (own && batch.epoch() == core.session.epoch()) {
-            answered(batch.serial(), outcome);
+        if (isLocal && batch.epoch() == core.session.epoch()) {
+            onOutcome(batch.serial(), outcome);
         }
     }
 
     /** Retains taken messages, because a client that missed another member's response may fetch them from this one. */
-    private void keepForClients(CommandBatch batch, List<Result> results) {
+    private void retainForClients(CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
             if (batch.commands().get(i) instanceof ClientCommand && results.get(i) instanceof Result.Taken taken) {
-                core.snapshots.unread.took(List.of(taken), core.now());
+                core.snapshots.unread.retain(List.of(taken), core.now());
             }
         }
     }
 
     /** Applies an internal Raft entry. Returns its configuration, if it has one. */
     static @Nullable Configuration applyInternal(Entry entry, QueueState state) {
-        long ahead = InternalEntryCodec.calendarAhead(entry.payload());
+        long ahead = InternalEntryCodec.wallClockOffset(entry.payload());
         if (ahead >= 0) {
-            state.moveCalendar(ahead);
+            state.advanceWallClock(ahead);
         }
         state.advance(entry.index(), entry.time());
-        if (InternalEntryCodec.restored(entry.payload())) {
-            state.restored();
+        if (InternalEntryCodec.marksRestore(entry.payload())) {
+            state.onRestoredFromBackup();
         }
         Configuration configuration = InternalEntryCodec.decode(entry.payload());
         if (configuration != null) {
@@ -141,71 +142,73 @@ final class Applier {
     }
 
     /** Whether the leader appended the entry recently by cluster time, meaning that this node is not catching up. */
-    private boolean isNew(Entry entry) {
-        return entry.term() == core.consensus.term() && core.consensus.clusterTime() - entry.time() < NEW_MILLIS;
+    private boolean isRecent(Entry entry) {
+        return entry.term() == core.consensus.term() && core.consensus.clusterTime() - entry.time() < RECENT_MILLIS;
     }
 
     /** The checksum matched, so the bytes are not corrupt but were written by another release. This is fatal. */
-    private static IllegalStateException ofAnotherRelease(String what, MalformedBytesException cause) {
+    private static IllegalStateException incompatibleRelease(String description, MalformedBytesException cause) {
         return new IllegalStateException(
-                "this release cannot read " + what + ", which another one wrote: start that release, or a newer one ("
-                        + cause.getMessage() + ")",
+                "this release cannot read " + description
+                        + ", which another one wrote: start that release, or a newer one (" + cause.getMessage() + ")",
                 cause);
     }
 
     /**
      * Handles the end of the session by this member's removal: in-flight batches were not applied and never will be.
      */
-    private void sessionMayHaveEnded() {
-        long inForce = state.sessionEpoch(self);
-        if (inForce > core.session.epoch()) {
+    private void checkSessionEnded() {
+        long currentEpoch = state.sessionEpoch(self);
+        if (currentEpoch > core.session.epoch()) {
             if (core.membership.cluster().removed()) {
-                core.session.removed(inForce, core::removal);
+                core.session.onRemoved(currentEpoch, core::removedException);
             } else {
-                core.session.fenced(inForce, core.now()); // the member has rejoined since
+                core.session.onFenced(currentEpoch, core.now()); // the member has rejoined since
             }
         }
     }
 
-    private void answered(long serial, Outcome outcome) {
+    private void onOutcome(long serial, Outcome outcome) {
         if (outcome instanceof Outcome.Applied a) {
-            core.snapshots.unread.took(a.results(), core.now());
-            core.session.applied(serial, a.results());
+            core.snapshots.unread.retain(a.results(), core.now());
+            core.session.onApplied(serial, a.results());
         } else if (outcome instanceof Outcome.Duplicate d) {
-            core.session.applied(serial, d.results());
+            core.session.onApplied(serial, d.results());
         } else if (outcome instanceof Outcome.Gap g) {
             core.session.resendFrom(g.expectedSerial(), core.now());
         } else if (outcome instanceof Outcome.Fenced f && f.epoch() >= 0) {
-            core.session.fenced(f.epoch(), core.now());
+            core.session.onFenced(f.epoch(), core.now());
         }
         // Otherwise this node is not a member. If it rejoins, the session resends its batches.
     }
 
-    private boolean holdsForReader(MessageRange taken) {
-        core.snapshots.unread.took(taken, core.now());
+    private boolean retainIfStored(MessageRange taken) {
+        core.snapshots.unread.retain(taken, core.now());
         return core.log.holds(taken);
     }
 
     /**
      * Called after a snapshot has replaced the log and the state. It holds the results of this member's recent batches.
      */
-    void installed(StoredSnapshot snapshot) {
+    void onSnapshotInstalled(StoredSnapshot snapshot) {
         load(snapshot);
         core.consensus.snapshotInstalled(ReplicaCore.pointOf(snapshot), core.now());
         long sessionEpoch = state.sessionEpoch(self);
         if (sessionEpoch > core.session.epoch()) {
-            core.session.endedUnseen(sessionEpoch);
+            core.session.onEndedInSnapshot(sessionEpoch);
         }
         for (long serial : core.session.serialsInFlight()) {
             if (serial <= state.lastSerial(self, core.session.epoch())) {
-                List<Result> kept = state.answers(self, core.session.epoch(), serial);
-                core.session.appliedUnseen(
+                List<Result> retained = state.cachedResults(self, core.session.epoch(), serial);
+                core.session.onAppliedInSnapshot(
                         serial,
-                        kept == null ? null : kept.stream().map(state::asOfNow).toList(),
-                        this::holdsForReader);
+                        retained == null
+                                ? null
+                                : retained.stream().map(state::revalidate).toList(),
+                        this::retainIfStored);
             }
         }
-        core.reads.applied(snapshot.index());
-        core.world.events().queuesChanged();
+        core.reads.onApplied(snapshot.index());
+        core.env.events().queuesChanged();
     }
 }

@@ -32,7 +32,7 @@ public interface ClusterMember {
      * Sends one join request to the member at this Raft address. {@link #status} reports the outcome. Does nothing
      * while this node is a voter or is in contact with a leader.
      */
-    void askToJoin(String raftAddress);
+    void requestJoin(String raftAddress);
 
     /** See {@link io.raftqueue.RaftNode#join}. */
     CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos);
@@ -44,7 +44,7 @@ public interface ClusterMember {
      * Makes one attempt to transfer leadership to the given member, if this node is the leader and the member is
      * eligible. {@link #status} reports the outcome.
      */
-    default void handOver(String id) {
+    default void transferLeadership(String id) {
         throw new UnsupportedOperationException("handOver");
     }
 

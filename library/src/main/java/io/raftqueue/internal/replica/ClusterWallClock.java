@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
-import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.util.Arrays;
@@ -25,40 +25,40 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterWallClock {
     /** How often the time is persisted while a lease or a delay is pending. */
-    private static final long NOTE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long PERSIST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** The leader's time is trusted if its last message is newer than this. */
-    private static final long LIVE_MILLIS = 500;
+    private static final long MAX_LEADER_SILENCE_MILLIS = 500;
 
     /**
      * The record is rewritten if the offset to the wall clock changes by more than this, by a clock step or by drift.
      */
-    private static final long SET_MILLIS = 500;
+    private static final long CLOCK_STEP_MILLIS = 500;
 
-    private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long PEER_TIME_TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** Another member's clock reading, and when it was received by this machine's monotonic clock. */
-    private record Told(long millis, long at) {
+    private record PeerTime(long millis, long at) {
         long millis(long now) {
             return millis + TimeUnit.NANOSECONDS.toMillis(now - at);
         }
     }
 
     /** The record that this process last wrote, and when. */
-    private record Noted(ClockNote note, long at) {}
+    private record WrittenRecord(ClockCheckpoint note, long at) {}
 
     private final ReplicaCore core;
-    private final Map<UUID, Told> others = new HashMap<>();
+    private final Map<UUID, PeerTime> peerTimes = new HashMap<>();
     /** Written only by the Raft thread. */
-    private volatile @Nullable ClockNote latest;
+    private volatile @Nullable ClockCheckpoint latest;
 
-    private @Nullable Noted noted;
-    private volatile boolean noting;
+    private @Nullable WrittenRecord lastWritten;
+    private volatile boolean writing;
 
     /** The last record known to survive a power failure. */
-    private @Nullable ClockNote kept;
+    private @Nullable ClockCheckpoint lastDurable;
 
-    private long seenAhead;
+    private long lastOffset;
 
     ClusterWallClock(ReplicaCore core) {
         this.core = core;
@@ -67,62 +67,62 @@ final class ClusterWallClock {
     /** Loads the record persisted by the previous run. Call it after the consensus module has started. */
     void start() {
         latest = core.log.clock();
-        kept = latest;
+        lastDurable = latest;
         if (latest != null) {
-            core.consensus.timeHeard(latest.term(), latest.time());
+            core.consensus.restoreLeaderTime(latest.term(), latest.time());
         }
     }
 
     /** Returns the latest clock record, or null if there is none yet. Thread-safe. */
     @Nullable
-    ClockNote latest() {
+    ClockCheckpoint latest() {
         return latest;
     }
 
     /** Returns the cluster wall clock in milliseconds, as known to this member. */
     long millis() {
-        return core.consensus.clusterTime() + core.state().calendarAhead();
+        return core.consensus.clusterTime() + core.state().wallClockOffset();
     }
 
     /** Sends this member's time to a candidate. */
-    void tell(UUID candidate) {
-        if (latest != null && shared()) {
-            core.membership.send(candidate, new PeerMessage.Calendar(measured(latest)));
+    void sendTimeTo(UUID candidate) {
+        if (latest != null && isSupportedByAll()) {
+            core.membership.send(candidate, new PeerMessage.WallClockTime(estimateTime(latest)));
         }
     }
 
-    void told(UUID member, long millis, long now) {
-        others.put(member, new Told(millis, now));
+    void recordPeerTime(UUID member, long millis, long now) {
+        peerTimes.put(member, new PeerTime(millis, now));
     }
 
     private long wallMillis() {
         return core.stalls.latest().wallMillis();
     }
 
-    private long measured(ClockNote note) {
+    private long estimateTime(ClockCheckpoint note) {
         return wallMillis() - note.wallAhead();
     }
 
     /** Whether all current and future members support the cluster wall clock. */
-    boolean shared() {
-        return core.membership.formatLevel() >= CommandCodec.THIRD_LEVEL || (latest != null && latest.shared());
+    boolean isSupportedByAll() {
+        return core.membership.formatLevel() >= CommandCodec.LEVEL_6 || (latest != null && latest.shared());
     }
 
     /** Returns the latest time that a majority of these members has reached, or -1 if it is unknown. */
-    long agreed(Configuration members, long now) {
-        others.values().removeIf(told -> now - told.at() > FORGET_NANOS);
-        if (!shared()) {
+    long majorityTime(Configuration members, long now) {
+        peerTimes.values().removeIf(peerTime -> now - peerTime.at() > PEER_TIME_TTL_NANOS);
+        if (!isSupportedByAll()) {
             return -1;
         }
         long[] times = new long[members.members().size()];
         int known = 0;
         for (Member member : members.voters()) {
-            Told told = others.get(member.incarnation());
-            if (told != null) {
-                times[known++] = told.millis(now);
+            PeerTime peerTime = peerTimes.get(member.incarnation());
+            if (peerTime != null) {
+                times[known++] = peerTime.millis(now);
             } else if (latest != null
-                    && member.incarnation().equals(core.world.self().incarnation())) {
-                times[known++] = measured(latest);
+                    && member.incarnation().equals(core.env.self().incarnation())) {
+                times[known++] = estimateTime(latest);
             }
         }
         Arrays.sort(times, 0, known);
@@ -130,18 +130,18 @@ final class ClusterWallClock {
     }
 
     void tick(long now) {
-        long silent = core.consensus.leaderSilentMillis(now);
-        if (silent < 0 || silent >= LIVE_MILLIS || !isKnown()) {
+        long silenceMillis = core.consensus.millisSinceLeaderContact(now);
+        if (silenceMillis < 0 || silenceMillis >= MAX_LEADER_SILENCE_MILLIS || !isInitialized()) {
             return;
         }
         long time = core.consensus.clusterTime();
         // The leader's clock has advanced since its last message.
-        long calendar = time + core.state().calendarAhead() + silent;
-        long wallAhead = believed(wallMillis() - calendar);
-        ClockNote note = new ClockNote(core.consensus.term(), time, wallAhead, shared());
+        long clusterWallMillis = time + core.state().wallClockOffset() + silenceMillis;
+        long wallAhead = stableOffset(wallMillis() - clusterWallMillis);
+        ClockCheckpoint note = new ClockCheckpoint(core.consensus.term(), time, wallAhead, isSupportedByAll());
         latest = note;
-        if (!noting && isNews(note, now)) {
-            noted = new Noted(note, now);
+        if (!writing && shouldPersist(note, now)) {
+            lastWritten = new WrittenRecord(note, now);
             write(note);
         }
     }
@@ -151,57 +151,56 @@ final class ClusterWallClock {
      * clock, so the old offset is kept until two ticks without a recent stall agree. A leader does not take its time
      * from messages, so any two ticks suffice; otherwise a slow disk would hide a real clock step from it.
      */
-    private long believed(long wallAhead) {
+    private long stableOffset(long wallAhead) {
         boolean fresh = !core.stalls.recentlyStalled() || core.consensus.role() == RaftRole.LEADER;
-        boolean steady = fresh && Math.abs(wallAhead - seenAhead) <= SET_MILLIS;
-        seenAhead = wallAhead;
+        boolean steady = fresh && Math.abs(wallAhead - lastOffset) <= CLOCK_STEP_MILLIS;
+        lastOffset = wallAhead;
         return steady || latest == null ? wallAhead : latest.wallAhead();
     }
 
     /** Whether this member has applied the entry in which its leader set the cluster wall clock. */
-    private boolean isKnown() {
+    private boolean isInitialized() {
         return core.consensus.role() == RaftRole.LEADER
                 ? core.ready()
                 : core.log.termAt(core.state().appliedIndex()) == core.consensus.term();
     }
 
-    private boolean isNews(ClockNote note, long now) {
-        return noted == null
-                || corrects(note, noted.note())
-                || (core.state().nextDue() < Long.MAX_VALUE && now - noted.at() >= NOTE_NANOS);
+    private boolean shouldPersist(ClockCheckpoint note, long now) {
+        return lastWritten == null
+                || corrects(note, lastWritten.note())
+                || (core.state().nextDue() < Long.MAX_VALUE && now - lastWritten.at() >= PERSIST_INTERVAL_NANOS);
     }
 
-    private static boolean corrects(ClockNote note, ClockNote older) {
-        return note.shared() != older.shared() || Math.abs(note.wallAhead() - older.wallAhead()) > SET_MILLIS;
+    private static boolean corrects(ClockCheckpoint note, ClockCheckpoint older) {
+        return note.shared() != older.shared() || Math.abs(note.wallAhead() - older.wallAhead()) > CLOCK_STEP_MILLIS;
     }
 
-    private void write(ClockNote note) {
-        boolean forGood = kept == null || corrects(note, kept);
-        kept = forGood ? note : kept;
-        noting = true;
-        core.world.background().execute(() -> {
+    private void write(ClockCheckpoint note) {
+        boolean durable = lastDurable == null || corrects(note, lastDurable);
+        lastDurable = durable ? note : lastDurable;
+        writing = true;
+        core.env.background().execute(() -> {
             try {
-                if (forGood) {
-                    core.log.noteClockForGood(note);
+                if (durable) {
+                    core.log.saveClockDurably(note);
                 } else {
-                    core.log.noteClock(note);
+                    core.log.saveClock(note);
                 }
             } finally {
-                noting = false;
+                writing = false;
             }
         });
     }
 
     /** Persists the latest time durably. Call it after the Raft thread has stopped. */
     void close() {
-        if (latest
-                == null) { // a first run may stop before its next tick, and without a record its downtime would not
-                           // count
-            noting = true; // suppresses the background write; the record is written below
+        if (latest == null) { // a first run may stop before its next tick, and without a record its downtime would not
+            // count
+            writing = true; // suppresses the background write; the record is written below
             tick(core.now());
         }
         if (latest != null) {
-            core.log.noteClockForGood(latest);
+            core.log.saveClockDurably(latest);
         }
     }
 }

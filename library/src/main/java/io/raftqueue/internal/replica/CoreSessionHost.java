@@ -12,26 +12,25 @@ class CoreSessionHost implements SessionHost {
 
     CoreSessionHost(ReplicaCore core) {
         this.core = core;
-        this.self = core.world.self().incarnation();
+        this.self = core.env.self().incarnation();
     }
 
     ClientSession newSession(long epoch) {
-        return new ClientSession(
-                this, self, epoch, core.membership.formatLevels(), core.heap, core.world.completions());
+        return new ClientSession(this, self, epoch, core.membership.formatLevels(), core.heap, core.env.completions());
     }
 
     @Override
     public boolean canForward() {
         // The state ignores commands from non-members. With a full disk this node would never see the result, and a
         // taken message would be lost.
-        return core.consensus.leader() != null && core.consensus.member(self) != null && !core.consensus.full();
+        return core.consensus.leader() != null && core.consensus.member(self) != null && !core.consensus.isDiskFull();
     }
 
     @Override
     public void forward(Forward batch) {
         UUID leader = core.consensus.leader();
         if (self.equals(leader)) {
-            core.forwarded.forwarded(self, batch);
+            core.forwarded.onForward(self, batch);
         } else if (leader != null) {
             core.membership.send(leader, batch);
         }
@@ -53,13 +52,13 @@ class CoreSessionHost implements SessionHost {
     }
 
     @Override
-    public void committed(long submittedAt) {
-        long now = core.world.nanoTime().getAsLong();
+    public void recordCommit(long submittedAt) {
+        long now = core.env.nanoTime().getAsLong();
         core.commitLatency.record(now - submittedAt, now);
     }
 
     @Override
-    public String situation() {
-        return core.world.events().situation();
+    public String describeNode() {
+        return core.env.events().describeNode();
     }
 }

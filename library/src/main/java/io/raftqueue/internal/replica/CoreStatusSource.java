@@ -10,12 +10,12 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.call.OpenCall;
-import io.raftqueue.internal.replica.status.Facts;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.replica.status.ReplicaView;
 import io.raftqueue.internal.replica.status.StatusSource;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,10 +39,10 @@ final class CoreStatusSource implements StatusSource {
     }
 
     @Override
-    public Facts facts(long now) {
+    public ReplicaView view(long now) {
         Consensus consensus = core.consensus;
         SegmentedLog log = core.log;
-        return new Facts(
+        return new ReplicaView(
                 ReplicaCore.role(consensus.role()),
                 consensus.term(),
                 consensus.leader(),
@@ -55,14 +55,14 @@ final class CoreStatusSource implements StatusSource {
                 consensus.configurationIndex(),
                 core.ready(),
                 core.membership.cluster().awaitsOlderCluster(),
-                consensus.leaderSilentMillis(now),
+                consensus.millisSinceLeaderContact(now),
                 consensus.knownCommitIndex(),
                 stuckMillis(now),
                 core.session.pending(),
                 core.membership.health().storageFull(consensus.configuration(), consensus.leader(), now),
                 core.membership.health().nearlyFull(consensus.configuration(), now),
-                consensus.full(),
-                core.membership.obstacle(),
+                consensus.isDiskFull(),
+                core.membership.joinProblem(),
                 core.membership.cluster().leaving(),
                 core.membership.cluster().removed(),
                 members(now),
@@ -86,7 +86,7 @@ final class CoreStatusSource implements StatusSource {
         if (configuration == null) {
             return List.of();
         }
-        UUID self = core.world.self().incarnation();
+        UUID self = core.env.self().incarnation();
         UUID leader = core.consensus.leader();
         Map<UUID, FollowerStatus> followers = core.consensus.followers(now).stream()
                 .collect(Collectors.toMap(f -> f.member().incarnation(), f -> f));
@@ -94,7 +94,7 @@ final class CoreStatusSource implements StatusSource {
         for (Member m : configuration.members()) {
             boolean isSelf = m.incarnation().equals(self);
             FollowerStatus follower = followers.get(m.incarnation());
-            long silence = isSelf ? 0 : core.membership.health().silence(m.incarnation(), now);
+            long silence = isSelf ? 0 : core.membership.health().silenceNanos(m.incarnation(), now);
             Role role = m.incarnation().equals(leader) ? Role.LEADER : m.voter() ? Role.FOLLOWER : Role.LEARNER;
             members.add(new MemberStatus(
                     m.id(),
@@ -103,7 +103,7 @@ final class CoreStatusSource implements StatusSource {
                     isSelf ? ReplicaCore.role(core.consensus.role()) : role,
                     m.voter(),
                     isSelf,
-                    core.membership.reach().reaches(m, now),
+                    core.membership.reachability().isReachable(m, now),
                     follower == null ? -1 : follower.lag(),
                     silence < 0 ? null : Duration.ofNanos(silence)));
         }
@@ -116,9 +116,9 @@ final class CoreStatusSource implements StatusSource {
     }
 
     @Override
-    public void probeLeader(CompletableFuture<Void> answer, long deadline, long now) {
-        OpenCall<Void> call = OpenCall.read(answer, deadline, now);
-        if (core.calls.enter(call)) {
+    public void probeLeader(CompletableFuture<Void> result, long deadline, long now) {
+        OpenCall<Void> call = OpenCall.read(result, deadline, now);
+        if (core.calls.admit(call)) {
             core.reads.add(call);
         }
     }
@@ -135,17 +135,17 @@ final class CoreStatusSource implements StatusSource {
 
     @Override
     public LocalNode self() {
-        return core.world.self();
+        return core.env.self();
     }
 
     @Override
     public PeerNetwork network() {
-        return core.world.network();
+        return core.env.network();
     }
 
     @Override
     public long nanoTime() {
-        return core.world.nanoTime().getAsLong();
+        return core.env.nanoTime().getAsLong();
     }
 
     @Override
@@ -160,18 +160,17 @@ final class CoreStatusSource implements StatusSource {
 
     @Override
     public @Nullable String connectionProblem(String raftAddress) {
-        return core.membership.reach().trouble(raftAddress);
+        return core.membership.reachability().connectionProblem(raftAddress);
     }
 
     @Override
-    public List<QueueFigures> queues() {
-        return core.stored.all();
+    public List<ReplicatedQueueStats> queues() {
+        return core.stateWatcher.all();
     }
 
     @Override
     public Storage storage() {
-        return new Storage(
-                core.log.snapshotIndex(), core.log.snapshotTerm(), core.log.diskBytes(), core.disk.figures());
+        return new Storage(core.log.snapshotIndex(), core.log.snapshotTerm(), core.log.diskBytes(), core.disk.stats());
     }
 
     @Override

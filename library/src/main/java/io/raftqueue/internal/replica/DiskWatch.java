@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.log.DiskFigures;
+import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.log.SegmentedLog;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -9,35 +9,35 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures the free disk space twice a second, off the Raft thread. Any thread may read the result. */
 final class DiskWatch {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Debounces reports: at the watermark, every take or send may flip the state. */
-    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long DEBOUNCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final SegmentedLog log;
     private final Executor background;
-    private volatile DiskFigures figures;
-    private volatile boolean looking;
-    private long lookedAt;
-    private boolean looked;
-    private boolean toldFull;
+    private volatile DiskStats stats;
+    private volatile boolean checking;
+    private long checkedAt;
+    private boolean checked;
+    private boolean reportedFull;
     private long fullAt;
 
     DiskWatch(SegmentedLog log, Executor background) {
         this.log = log;
         this.background = background;
-        this.figures = log.disk();
+        this.stats = log.disk();
     }
 
     void tick(long now) {
-        if (!looking && (!looked || now - lookedAt >= LOOK_NANOS)) {
-            looked = true;
-            lookedAt = now;
-            looking = true;
+        if (!checking && (!checked || now - checkedAt >= CHECK_INTERVAL_NANOS)) {
+            checked = true;
+            checkedAt = now;
+            checking = true;
             background.execute(() -> {
                 try {
-                    figures = log.disk();
+                    stats = log.disk();
                 } finally {
-                    looking = false;
+                    checking = false;
                 }
             });
         }
@@ -48,15 +48,15 @@ final class DiskWatch {
      * Called on the Raft thread.
      */
     @Nullable
-    String news(long now) {
-        DiskFigures disk = figures;
+    String pollReport(long now) {
+        DiskStats disk = stats;
         boolean full = disk.belowWatermark();
         fullAt = full ? now : fullAt;
-        if (full == toldFull || (toldFull && now - fullAt < QUIET_NANOS)) {
+        if (full == reportedFull || (reportedFull && now - fullAt < DEBOUNCE_NANOS)) {
             return null;
         }
-        toldFull = !toldFull;
-        return toldFull
+        reportedFull = !reportedFull;
+        return reportedFull
                 ? "disk nearly full: " + mebibytes(disk.usableBytes()) + " free, " + mebibytes(disk.watermarkBytes())
                         + " must stay free: free some space; sends are refused while the leader or a "
                         + "majority has too little"
@@ -68,13 +68,12 @@ final class DiskWatch {
     }
 
     /** Returns the exception for callers of a node whose log cannot append. */
-    StorageFullException refusal() {
-        return new StorageFullException(
-                "not applied: the disk of this node is full (" + mebibytes(figures.usableBytes())
-                        + " free), so it is inactive until space is freed; try another node");
+    StorageFullException diskFullException() {
+        return new StorageFullException("not applied: the disk of this node is full (" + mebibytes(stats.usableBytes())
+                + " free), so it is inactive until space is freed; try another node");
     }
 
-    DiskFigures figures() {
-        return figures;
+    DiskStats stats() {
+        return stats;
     }
 }

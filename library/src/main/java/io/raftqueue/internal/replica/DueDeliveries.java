@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class DueDeliveries {
     /** Leases and delays that expire within this interval share one entry. */
-    private static final long PASS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long EXPIRY_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
      * The longest that reads wait for expirations that fell due without a leader: there may be many, or the disk may be
@@ -35,18 +35,18 @@ final class DueDeliveries {
     private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How many bytes of settled messages, over all queues, older messages may pin on disk. At most one segment. */
-    private static final long DEAD_BYTES = 16 << 20;
+    private static final long MAX_GARBAGE_BYTES = 16 << 20;
 
     /** The same limit when the disk is nearly full. */
-    private static final long DEAD_BYTES_WHEN_FULL = 1 << 20;
+    private static final long MAX_GARBAGE_BYTES_WHEN_FULL = 1 << 20;
 
-    private static final int MOST_REWRITTEN = 1_000;
-    private static final long MOST_REWRITTEN_BYTES = 1 << 20;
+    private static final int MAX_REWRITE_MESSAGES = 1_000;
+    private static final long MAX_REWRITE_BYTES = 1 << 20;
 
     private final ReplicaCore core;
-    private CompletableFuture<Result> passing = CompletableFuture.completedFuture(new Result.Done());
-    private CompletableFuture<Result> rewriting = passing;
-    private long passedAt;
+    private CompletableFuture<Result> expiring = CompletableFuture.completedFuture(new Result.Done());
+    private CompletableFuture<Result> rewriting = expiring;
+    private long expiredAt;
     private long rewroteAt;
     private long movedTo = -1;
     private long movedAt;
@@ -56,14 +56,14 @@ final class DueDeliveries {
     }
 
     /** Called when a leader's first entry has advanced the clock by the time that passed without a leader. */
-    void calendarMoved(long now) {
+    void onWallClockAdvanced(long now) {
         movedTo = core.state().time();
         movedAt = now;
     }
 
     /** Whether expirations that were due at that point are still pending, so that a read would be stale. */
-    boolean areBehind(long now) {
-        return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && core.state().due(movedTo) != null;
+    boolean isCatchingUp(long now) {
+        return movedTo >= 0 && now - movedAt < CATCH_UP_NANOS && core.state().findDueQueue(movedTo) != null;
     }
 
     void tick(long now) {
@@ -71,24 +71,24 @@ final class DueDeliveries {
             return;
         }
         // One entry expires a limited number of messages; the next entry follows immediately.
-        boolean more = core.state().due(core.state().time()) != null;
-        if (passing.isDone() && (more || now - passedAt >= PASS_NANOS)) {
-            passedAt = now;
-            String queue = core.state().due(core.wallClock.millis());
+        boolean more = core.state().findDueQueue(core.state().time()) != null;
+        if (expiring.isDone() && (more || now - expiredAt >= EXPIRY_INTERVAL_NANOS)) {
+            expiredAt = now;
+            String queue = core.state().findDueQueue(core.wallClock.millis());
             if (queue != null) {
-                passing = new CompletableFuture<>();
-                submit(new PassTime(queue), passing, now);
+                expiring = new CompletableFuture<>();
+                submit(new PassTime(queue), expiring, now);
             }
         }
         if (rewriting.isDone() && now - rewroteAt >= REWRITE_NANOS) {
             rewroteAt = now;
-            long most = core.disk.figures().belowWatermark() ? DEAD_BYTES_WHEN_FULL : DEAD_BYTES;
-            PinningBodies old =
-                    core.state().pinning(Math.min(most, core.log.options().segmentBytes()), MOST_REWRITTEN);
+            long limit = core.disk.stats().belowWatermark() ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
+            PinningBodies old = core.state()
+                    .findPinningBodies(Math.min(limit, core.log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
             if (old != null && !old.bodies().isEmpty()) {
                 CompletableFuture<Result> done = new CompletableFuture<>();
                 rewriting = done;
-                core.world.background().execute(() -> {
+                core.env.background().execute(() -> {
                     try {
                         rewrite(old, done);
                     } catch (RuntimeException | Error e) { // for example, out of memory: a later tick retries
@@ -110,11 +110,11 @@ final class DueDeliveries {
                         new Rewritten(message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
                 bytes += body.length;
             }
-            if (bytes >= MOST_REWRITTEN_BYTES) {
+            if (bytes >= MAX_REWRITE_BYTES) {
                 break;
             }
         }
-        core.world.raftThread().accept(() -> {
+        core.env.raftThread().accept(() -> {
             if (rewritten.isEmpty()) {
                 done.complete(new Result.Done());
             } else {
@@ -126,7 +126,7 @@ final class DueDeliveries {
     /** Submits the command like any other. If it fails, a later tick retries. */
     private void submit(Command command, CompletableFuture<Result> done, long now) {
         Submission call = new Submission(command, done, late -> {}, now + DEADLINE_NANOS, now);
-        if (core.calls.enter(call)) {
+        if (core.calls.admit(call)) {
             core.session.add(call);
         }
     }

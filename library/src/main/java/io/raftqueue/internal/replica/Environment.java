@@ -32,7 +32,7 @@ public record Environment(
         PeerNetwork network,
         Executor completions,
         Executor background,
-        Executor forces,
+        Executor fsyncs,
         Executor encodings,
         Consumer<Runnable> raftThread,
         RandomGenerator random,

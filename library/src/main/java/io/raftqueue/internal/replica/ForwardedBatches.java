@@ -2,10 +2,10 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.replica.call.NoRoom;
+import io.raftqueue.internal.replica.call.DiskCapacityFallback;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -21,26 +21,26 @@ import java.util.UUID;
  * earlier terms. Owned by the Raft thread.
  */
 final class ForwardedBatches {
-    private static final int MAX_EARLY = 1_024;
+    private static final int MAX_QUEUED = 1_024;
 
-    private record Numbered(UUID member, long epoch, long serial) {}
+    private record BatchId(UUID member, long epoch, long serial) {}
 
-    private record Proposed(long epoch, long serial) {}
+    private record LastProposed(long epoch, long serial) {}
 
     private final ReplicaCore core;
     /** The size limit for queued batches, and for uncommitted entries. */
-    private final long mostBytes;
+    private final long maxBytes;
     /** The queued batches, oldest first. Members may resend them meanwhile. */
-    private final Map<Numbered, Forward> early = new LinkedHashMap<>();
+    private final Map<BatchId, Forward> queued = new LinkedHashMap<>();
 
-    private final Map<UUID, Proposed> proposed = new HashMap<>();
-    private long earlyBytes;
-    private int lacking;
-    private long newestOfOthers;
+    private final Map<UUID, LastProposed> proposed = new HashMap<>();
+    private long queuedBytes;
+    private int oversizedBytes;
+    private long lastRemoteIndex;
 
     ForwardedBatches(ReplicaCore core) {
         this.core = core;
-        this.mostBytes = core.world.heap().limits().forwardedBatches();
+        this.maxBytes = core.env.heap().limits().forwardedBatches();
     }
 
     /**
@@ -62,14 +62,14 @@ final class ForwardedBatches {
         }
     }
 
-    void forwarded(UUID member, Forward batch) {
-        if (early.isEmpty() && accepts()) {
+    void onForward(UUID member, Forward batch) {
+        if (queued.isEmpty() && canAppend()) {
             append(member, batch);
         } else if (core.consensus.role() == RaftRole.LEADER
-                && early.size() < MAX_EARLY
-                && (early.isEmpty() || earlyBytes + batch.batch().length <= mostBytes)
-                && early.putIfAbsent(new Numbered(member, batch.epoch(), batch.serial()), batch) == null) {
-            earlyBytes += batch.batch().length;
+                && queued.size() < MAX_QUEUED
+                && (queued.isEmpty() || queuedBytes + batch.batch().length <= maxBytes)
+                && queued.putIfAbsent(new BatchId(member, batch.epoch(), batch.serial()), batch) == null) {
+            queuedBytes += batch.batch().length;
         }
     }
 
@@ -77,26 +77,28 @@ final class ForwardedBatches {
      * Whether batches may be appended now: this term's no-op is applied, the disk has space, and the uncommitted
      * entries are within the limit.
      */
-    private boolean accepts() {
+    private boolean canAppend() {
         return core.ready()
                 && !core.membership.cluster().awaitsOlderCluster()
-                && core.consensus.uncommittedBytes() <= mostBytes
-                && core.log.roomFor(0);
+                && core.consensus.uncommittedBytes() <= maxBytes
+                && core.log.hasSpaceFor(0);
     }
 
     /** Appends as many queued batches as the leader can accept now. */
     void pump() {
-        while (!early.isEmpty() && accepts()) {
-            Numbered next = early.keySet().iterator().next();
-            Forward batch = Objects.requireNonNull(early.remove(next));
-            earlyBytes -= batch.batch().length;
+        while (!queued.isEmpty() && canAppend()) {
+            BatchId next = queued.keySet().iterator().next();
+            Forward batch = Objects.requireNonNull(queued.remove(next));
+            queuedBytes -= batch.batch().length;
             append(next.member(), batch);
         }
     }
 
     /** Returns the size of the first queued batch, else of the last one that did not fit on disk, else 0. */
-    int lackingRoom() {
-        return early.isEmpty() ? lacking : early.values().iterator().next().batch().length;
+    int bytesNeeded() {
+        return queued.isEmpty()
+                ? oversizedBytes
+                : queued.values().iterator().next().batch().length;
     }
 
     private void append(UUID member, Forward forward) {
@@ -104,46 +106,46 @@ final class ForwardedBatches {
             return; // the state would ignore its batches; it resends them if it rejoins
         }
         long epoch = forward.epoch();
-        Proposed last = proposed.get(member);
+        LastProposed last = proposed.get(member);
         if (last != null && last.epoch() > epoch) {
             // Either a late batch from an earlier run, or the member's directory was restored from a backup and its
             // epoch is stale. In that case the member learns from its own log that it needs a newer epoch.
             core.consensus.propose(forward.batch(), core.now());
             return;
         }
-        long done = last != null && last.epoch() == epoch
+        long lastSerial = last != null && last.epoch() == epoch
                 ? last.serial()
                 : core.state().lastSerial(member, epoch);
-        if (forward.serial() <= done) {
+        if (forward.serial() <= lastSerial) {
             return; // appended already: the member sees it in its own log
         }
-        if (forward.serial() > done + 1) {
-            var refusal = new ForwardRefused(epoch, done + 1);
-            if (member.equals(core.world.self().incarnation())) {
-                core.world.raftThread().accept(() -> core.session.refused(refusal, core.now()));
+        if (forward.serial() > lastSerial + 1) {
+            var rejection = new ForwardRejected(epoch, lastSerial + 1);
+            if (member.equals(core.env.self().incarnation())) {
+                core.env.raftThread().accept(() -> core.session.onRejected(rejection, core.now()));
             } else {
-                core.membership.send(member, refusal);
+                core.membership.send(member, rejection);
             }
             return;
         }
-        boolean room = core.log.roomFor(forward.batch().length);
-        lacking = room ? lacking : forward.batch().length;
-        byte[] batch = room ? forward.batch() : NoRoom.withoutMessages(forward.batch());
+        boolean fits = core.log.hasSpaceFor(forward.batch().length);
+        oversizedBytes = fits ? oversizedBytes : forward.batch().length;
+        byte[] batch = fits ? forward.batch() : DiskCapacityFallback.withoutMessages(forward.batch());
         long index = core.consensus.propose(batch, core.now());
         if (index > 0) { // otherwise the leader is not accepting proposals, and the member will resend
-            proposed.put(member, new Proposed(epoch, forward.serial()));
-            newestOfOthers = member.equals(core.world.self().incarnation()) ? newestOfOthers : index;
+            proposed.put(member, new LastProposed(epoch, forward.serial()));
+            lastRemoteIndex = member.equals(core.env.self().incarnation()) ? lastRemoteIndex : index;
         }
     }
 
     /** Returns the index of the latest batch from another member in this term, or 0. */
-    long newestOfOthers() {
-        return newestOfOthers;
+    long lastRemoteIndex() {
+        return lastRemoteIndex;
     }
 
     /** Called when the state did not apply a batch of that member, so that the state determines the next serial. */
     void forget(UUID member, long epoch) {
-        Proposed last = proposed.get(member);
+        LastProposed last = proposed.get(member);
         if (last != null && last.epoch() == epoch) {
             proposed.remove(member);
         }
@@ -152,9 +154,9 @@ final class ForwardedBatches {
     /** Clears the per-term state when this member gains or loses leadership. */
     void termChanged() {
         proposed.clear();
-        early.clear();
-        earlyBytes = 0;
-        lacking = 0;
-        newestOfOthers = 0;
+        queued.clear();
+        queuedBytes = 0;
+        oversizedBytes = 0;
+        lastRemoteIndex = 0;
     }
 }

@@ -15,39 +15,39 @@ import java.util.stream.Collectors;
  */
 final class LaggingMembers {
     /** The commit index at the last two checks that found the member up. The member has at least the earlier one. */
-    private static final class Heard {
+    private static final class Progress {
         long before;
         long last;
     }
 
-    private final Map<UUID, Heard> heard = new HashMap<>();
+    private final Map<UUID, Progress> progressByMember = new HashMap<>();
 
     /**
      * Returns the last index that every member is known to have. The log retains that entry, because the leader sends
      * its term with the next one.
      */
-    long lackFrom(ReplicaCore core, long now) {
+    long minReplicatedIndex(ReplicaCore core, long now) {
         Configuration configuration = core.consensus.configuration();
         if (configuration == null) {
             return Long.MAX_VALUE;
         }
-        boolean leads = core.consensus.role() == RaftRole.LEADER;
+        boolean isLeader = core.consensus.role() == RaftRole.LEADER;
         Map<UUID, Long> matches = core.consensus.followers(now).stream()
                 .collect(Collectors.toMap(f -> f.member().incarnation(), FollowerStatus::match));
         long from = Long.MAX_VALUE;
         for (Member member : configuration.members()) {
             UUID id = member.incarnation();
-            if (!id.equals(core.world.self().incarnation())) {
-                Heard of = heard.computeIfAbsent(id, unknown -> new Heard());
-                if (core.membership.health().present(id, now)) {
-                    of.before = of.last;
-                    of.last = core.consensus.commitIndex();
+            if (!id.equals(core.env.self().incarnation())) {
+                Progress progress = progressByMember.computeIfAbsent(id, unknown -> new Progress());
+                if (core.membership.health().isUp(id, now)) {
+                    progress.before = progress.last;
+                    progress.last = core.consensus.commitIndex();
                 }
-                long held = leads ? matches.getOrDefault(id, 0L) : of.before;
+                long held = isLeader ? matches.getOrDefault(id, 0L) : progress.before;
                 from = Math.min(from, held);
             }
         }
-        heard.keySet().removeIf(id -> configuration.member(id) == null);
+        progressByMember.keySet().removeIf(id -> configuration.member(id) == null);
         return from;
     }
 }

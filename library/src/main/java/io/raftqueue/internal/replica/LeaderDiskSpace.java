@@ -9,10 +9,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class LeaderDiskSpace {
     /** Time for the others to report their disk space, and for the log to free some. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final ReplicaCore core;
-    private boolean lacking;
+    private boolean outOfSpace;
     private long since;
 
     LeaderDiskSpace(ReplicaCore core) {
@@ -20,20 +20,20 @@ final class LeaderDiskSpace {
     }
 
     void tick(long now) {
-        boolean lacks = core.consensus.serving() && lacksRoom();
-        if (!lacks || !lacking) {
-            lacking = lacks;
+        boolean full = core.consensus.serving() && isOutOfSpace();
+        if (!full || !outOfSpace) {
+            outOfSpace = full;
             since = now;
-        } else if (now - since >= PATIENCE_NANOS) {
+        } else if (now - since >= GRACE_NANOS) {
             since = now;
             core.membership
-                    .reach()
-                    .handOver(follower -> !core.membership.health().full(follower, now), now);
+                    .reachability()
+                    .transferLeadership(follower -> !core.membership.health().isDiskFull(follower, now), now);
         }
     }
 
-    private boolean lacksRoom() {
-        int next = core.forwarded.lackingRoom();
-        return core.disk.figures().belowWatermark() || (next > 0 && !core.log.roomFor(next));
+    private boolean isOutOfSpace() {
+        int next = core.forwarded.bytesNeeded();
+        return core.disk.stats().belowWatermark() || (next > 0 && !core.log.hasSpaceFor(next));
     }
 }

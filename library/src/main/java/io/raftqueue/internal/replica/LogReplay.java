@@ -13,7 +13,7 @@ public final class LogReplay {
 
     public LogReplay(SegmentedLog log, QueueState state) {
         this.state = state;
-        this.changes = new BodyPlaces(log.messages());
+        this.changes = new BodyIndexUpdater(log.messages());
     }
 
     public void apply(Entry entry) {

@@ -10,14 +10,14 @@ import java.util.concurrent.TimeUnit;
  * another thread does, so that a hung disk does not stall the leader. Owned by the Raft thread.
  */
 final class LogSync {
-    private static final long NO_ROOM_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long NO_SPACE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final ReplicaCore core;
     private final SegmentedLog log;
-    private volatile boolean underWay;
+    private volatile boolean inFlight;
     private volatile boolean awaited;
     /** When fsync last failed for lack of space, or 0. It is retried after a pause. */
-    private volatile long noRoomAt;
+    private volatile long noSpaceAt;
 
     LogSync(ReplicaCore core) {
         this.core = core;
@@ -31,21 +31,21 @@ final class LogSync {
      *     thread. Otherwise that thread calls fsync itself, which saves each commit two thread switches
      */
     void pump(boolean othersSuffice) {
-        if (underWay || log.durableIndex() >= log.lastIndex() || pauses()) {
+        if (inFlight || log.durableIndex() >= log.lastIndex() || isBackingOff()) {
             return;
         }
         if (othersSuffice) {
-            underWay = true;
-            core.world.forces().execute(() -> {
-                force();
-                underWay = false;
+            inFlight = true;
+            core.env.fsyncs().execute(() -> {
+                fsync();
+                inFlight = false;
                 if (awaited) {
-                    core.world.raftThread().accept(this::advanced);
+                    core.env.raftThread().accept(this::onDurable);
                 }
             });
         } else {
-            force();
-            advanced();
+            fsync();
+            onDurable();
         }
     }
 
@@ -55,31 +55,31 @@ final class LogSync {
      *
      * @param known the durable index on which the caller based its decision
      */
-    void awaited(boolean now, long known) {
-        awaited = now;
-        boolean ended = log.durableIndex() > known || (!underWay && log.durableIndex() < log.lastIndex());
-        if (now && ended && !pauses()) { // the fsync completed before it could see the flag
-            core.world.raftThread().accept(this::advanced);
+    void setAwaited(boolean isAwaited, long known) {
+        awaited = isAwaited;
+        boolean completed = log.durableIndex() > known || (!inFlight && log.durableIndex() < log.lastIndex());
+        if (isAwaited && completed && !isBackingOff()) { // the fsync completed before it could see the flag
+            core.env.raftThread().accept(this::onDurable);
         }
     }
 
-    private boolean pauses() {
-        return noRoomAt != 0 && core.world.nanoTime().getAsLong() - noRoomAt < NO_ROOM_PAUSE_NANOS;
+    private boolean isBackingOff() {
+        return noSpaceAt != 0 && core.env.nanoTime().getAsLong() - noSpaceAt < NO_SPACE_BACKOFF_NANOS;
     }
 
     /** Calls fsync. Any failure except a full disk is fatal for the log, and so for the node. */
-    private void force() {
-        core.fsyncLatency.begin(core.world.nanoTime().getAsLong());
+    private void fsync() {
+        core.fsyncLatency.begin(core.env.nanoTime().getAsLong());
         try {
             log.sync();
-            noRoomAt = 0;
+            noSpaceAt = 0;
         } catch (NoSpaceException full) {
-            noRoomAt = core.world.nanoTime().getAsLong() | 1;
+            noSpaceAt = core.env.nanoTime().getAsLong() | 1;
         }
-        core.fsyncLatency.end(core.world.nanoTime().getAsLong());
+        core.fsyncLatency.end(core.env.nanoTime().getAsLong());
     }
 
-    private void advanced() {
+    private void onDurable() {
         core.consensus.durableAdvanced(core.now());
     }
 }

@@ -29,7 +29,7 @@ public interface PeerInbox {
     /**
      * Rejects a message from a second process that uses the same data directory identity. Called on the Raft thread.
      */
-    void refuseSecondProcess(Envelope envelope);
+    void rejectDuplicateProcess(Envelope envelope);
 
     /** Called on the Raft thread when the last connection from that node has closed. */
     void peerLost(UUID peer);

@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
@@ -75,10 +75,10 @@ public interface QueueBackend extends AutoCloseable {
 
     /** Returns the stats of one queue as applied here, or null if there is no such queue. Never blocks. */
     @Nullable
-    QueueFigures figures(String queue);
+    ReplicatedQueueStats queueStats(String queue);
 
     /** Returns the stats of all queues as applied here. Never blocks. */
-    List<QueueFigures> allFigures();
+    List<ReplicatedQueueStats> allQueueStats();
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
     CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit);
@@ -107,10 +107,10 @@ public interface QueueBackend extends AutoCloseable {
 
     /** Like {@link #body}, but returns null instead of blocking. */
     @Nullable
-    MessageBody bodyAtHand(long bodyQueue, long body);
+    MessageBody cachedBody(long bodyQueue, long body);
 
     /** Allows the log to delete the bodies of these messages: the caller has read them or does not want them. */
-    default void wereRead(Result.Taken taken) {}
+    default void releaseBodies(Result.Taken taken) {}
 
     /**
      * Calls {@code listener} with the name of a queue whenever more of its messages become available (as applied here).
@@ -123,18 +123,18 @@ public interface QueueBackend extends AutoCloseable {
      *
      * @param leases whether the waiting callers want to lease the messages
      */
-    default void awaited(String queue, boolean leases) {}
+    default void watchQueue(String queue, boolean leases) {}
 
     /**
      * Registers a listener for rejected fetches from a queue, which only a client can get. Never called for a member.
      */
-    default void onRefusal(BiConsumer<String, Supplier<RuntimeException>> listener) {}
+    default void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener) {}
 
     /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
     List<String> notReady();
 
     /** Describes the state of this backend in one line, for exception messages. */
-    String situationNow();
+    String describeState();
 
     /** Whether a leader is known. Cheap, and never blocks. */
     boolean hasLeader();

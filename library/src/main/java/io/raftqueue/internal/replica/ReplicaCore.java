@@ -20,16 +20,16 @@ import io.raftqueue.internal.membership.Membership;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.call.ClientSession;
-import io.raftqueue.internal.replica.call.HeapRoom;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.LinearizableReads;
 import io.raftqueue.internal.replica.call.OpenCalls;
+import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
-import io.raftqueue.internal.replica.status.MemberClocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchProcessor, PeerInbox {
     /** Creates the consensus module. Tests disable one Raft rule at a time, to prove that each is needed. */
-    interface Rulebook {
+    interface ConsensusFactory {
         Consensus consensus(
                 ConsensusOptions options,
                 UUID self,
@@ -58,10 +58,10 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
                 RandomGenerator random);
     }
 
-    final Environment world;
+    final Environment env;
     final SegmentedLog log;
     final StallDetector stalls;
-    final HeapRoom heap;
+    final HeapCapacity heap;
     final OpenCalls calls;
     final ClientSession session;
     final LinearizableReads reads;
@@ -73,59 +73,52 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     final LogSync sync;
     final LatencyHistogram fsyncLatency = new LatencyHistogram();
     final LatencyHistogram commitLatency = new LatencyHistogram();
-    final StateWatcher stored;
-    final MemberClocks clocks = new MemberClocks();
+    final StateWatcher stateWatcher;
+    final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
     final Applier applier;
     final Consensus consensus;
     final Membership membership;
     final ClusterWallClock wallClock = new ClusterWallClock(this);
-    final RestoredMark restored;
+    final RestoreMarker restoreMarker;
     final DueDeliveries deliveries = new DueDeliveries(this);
     private long readyFrom;
     private boolean leaderChanged;
     private final List<Member> needSnapshot = new ArrayList<>();
     private long now;
 
-    ReplicaCore(Environment world) {
-        this(world, Consensus::new);
+    ReplicaCore(Environment env) {
+        this(env, Consensus::new);
     }
 
-    ReplicaCore(Environment world, Rulebook rulebook) {
-        this.world = world;
-        this.log = world.log();
+    ReplicaCore(Environment env, ConsensusFactory consensusFactory) {
+        this.env = env;
+        this.log = env.log();
         this.stalls = new StallDetector(
-                world.nanoTime(), world.wallMillis(), world.consensus().quorumTimeout());
-        UUID self = world.self().incarnation();
+                env.nanoTime(), env.wallMillis(), env.consensus().quorumTimeout());
+        UUID self = env.self().incarnation();
         long epoch = ClientSession.epochOf(
-                world.self().identity().epoch(), world.uuids().get().hashCode());
-        this.stored = new StateWatcher(log, world.events());
+                env.self().identity().epoch(), env.uuids().get().hashCode());
+        this.stateWatcher = new StateWatcher(log, env.events());
         this.applier = new Applier(this);
-        this.consensus = rulebook.consensus(world.consensus(), self, log, this::send, this, world.random());
+        this.consensus = consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random());
         this.membership = new Membership(
-                world.self(),
-                world.network(),
-                consensus,
-                log,
-                epoch << 16,
-                world.uuids(),
-                world.events()::situation,
-                this);
-        this.heap = new HeapRoom(world.heap());
-        this.calls = new OpenCalls(world.self().name(), heap.underWay());
+                env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
+        this.heap = new HeapCapacity(env.heap());
+        this.calls = new OpenCalls(env.self().name(), heap.inFlight());
         this.session = new CoreSessionHost(this).newSession(epoch);
         this.reads = new LinearizableReads(
                 id -> consensus.readIndex(id, now),
                 consensus::cancelRead,
-                () -> deliveries.areBehind(now),
-                world.completions());
+                () -> deliveries.isCatchingUp(now),
+                env.completions());
         this.forwarded = new ForwardedBatches(this);
         this.transfers = new SnapshotTransfers(this, epoch << 16);
         this.sync = new LogSync(this);
-        this.disk = new DiskWatch(log, world.background());
+        this.disk = new DiskWatch(log, env.background());
         this.diskSpace = new LeaderDiskSpace(this);
         this.snapshots = new SnapshotSchedule(this);
-        this.restored = new RestoredMark(this);
+        this.restoreMarker = new RestoreMarker(this);
     }
 
     private void send(io.raftqueue.internal.consensus.Envelope envelope, @Nullable Member to) {
@@ -175,13 +168,13 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     }
 
     @Override
-    public void refuseSecondProcess(Envelope envelope) {
-        membership.refusals().secondProcess(envelope, now);
+    public void rejectDuplicateProcess(Envelope envelope) {
+        membership.rejections().rejectDuplicateProcess(envelope, now);
     }
 
     @Override
     public UUID self() {
-        return world.self().incarnation();
+        return env.self().incarnation();
     }
 
     @Override
@@ -203,7 +196,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public void peerLost(UUID peer) {
-        membership.lost(peer);
+        membership.onPeerLost(peer);
         consensus.peerUnreachable(peer, now);
     }
 
@@ -212,47 +205,47 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         consensus.tick(now);
         membership.tick(now);
         session.tick(now);
-        if (consensus.full()) {
-            reads.refuseBehind(log.lastIndex(), disk::refusal);
+        if (consensus.isDiskFull()) {
+            reads.failBeyond(log.lastIndex(), disk::diskFullException);
         }
         reads.tick();
-        reads.applied(state().appliedIndex()); // completes reads that were held back
-        endCallsOfRemoved();
+        reads.onApplied(state().appliedIndex()); // completes reads that were held back
+        failCallsIfRemoved();
         wallClock.tick(now);
         deliveries.tick(now);
         transfers.tick(now);
         snapshots.tick(now);
         disk.tick(now);
         diskSpace.tick(now);
-        membership.tell(disk.figures().belowWatermark(), now);
+        membership.announce(disk.stats().belowWatermark(), now);
     }
 
-    private void endCallsOfRemoved() {
+    private void failCallsIfRemoved() {
         if (membership.cluster().removed()) {
-            session.endWaiting(this::removal);
-            reads.close(this::removal);
+            session.failWaiting(this::removedException);
+            reads.close(this::removedException);
         }
     }
 
     /** Returns the exception for calls to this member after its removal. */
-    NoLeaderException removal() {
-        return Membership.removal(
-                world.self().name(), Objects.requireNonNull(consensus.configuration()), consensus.leader());
+    NoLeaderException removedException() {
+        return Membership.removedException(
+                env.self().name(), Objects.requireNonNull(consensus.configuration()), consensus.leader());
     }
 
     /** Processes everything that was passed in since the last call. */
     @Override
     public void endOfBatch() {
-        actOnConsensus();
+        handleDeferredEvents();
         session.pump(now);
         reads.pump();
         forwarded.pump();
-        consensus.flush(now, forwarded.newestOfOthers());
-        boolean othersSuffice = leadsOthers();
+        consensus.flush(now, forwarded.lastRemoteIndex());
+        boolean othersSuffice = canCommitWithoutSelf();
         sync.pump(othersSuffice);
         long durable = log.durableIndex();
-        consensus.flush(now, forwarded.newestOfOthers());
-        sync.awaited(!othersSuffice || consensus.awaitsOwnCopy(), durable);
+        consensus.flush(now, forwarded.lastRemoteIndex());
+        sync.setAwaited(!othersSuffice || consensus.commitAwaitsLocalSync(), durable);
         applier.apply();
         if (session.busyNanos(now)
                 == 0) { // otherwise the next entry carries the commit index, which saves a third of all messages
@@ -260,17 +253,17 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         }
         log.committed(state().appliedIndex());
         membership.appliedLevel(state().level());
-        world.events().batchEnded(now);
+        env.events().batchEnded(now);
     }
 
     /** Whether this member is the leader, and the others can commit without its copy. */
-    private boolean leadsOthers() {
+    private boolean canCommitWithoutSelf() {
         Configuration members = consensus.configuration();
-        return consensus.role() == RaftRole.LEADER && members != null && members.sparesOne();
+        return consensus.role() == RaftRole.LEADER && members != null && members.toleratesOneFailure();
     }
 
     /** Handles events that were deferred because the consensus module is not reentrant. */
-    private void actOnConsensus() {
+    private void handleDeferredEvents() {
         if (leaderChanged) {
             leaderChanged = false;
             session.leaderChanged(now);
@@ -285,7 +278,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     /** Starts a snapshot transfer, unless the member is down: a transfer pins the files that it may still read. */
     private void beginTransfer(Member lagging) {
-        if (membership.health().present(lagging.incarnation(), now)) {
+        if (membership.health().isUp(lagging.incarnation(), now)) {
             transfers.begin(lagging, now);
         } else {
             consensus.snapshotFailed(lagging.incarnation(), now);
@@ -296,38 +289,38 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     public void received(UUID from, PeerMessage message) {
         if (message instanceof PeerMessage.Consensus c) {
             if (c.envelope().message() instanceof PreVoteRequest || c.envelope().message() instanceof VoteRequest) {
-                wallClock.tell(from); // before the vote, so that the winner has received it
-                restored.tell(from);
+                wallClock.sendTimeTo(from); // before the vote, so that the winner has received it
+                restoreMarker.notifyCandidate(from);
             }
             consensus.receive(c.envelope(), now);
-        } else if (message instanceof PeerMessage.Calendar c) {
-            wallClock.told(from, c.millis(), now);
+        } else if (message instanceof PeerMessage.WallClockTime c) {
+            wallClock.recordPeerTime(from, c.millis(), now);
         } else if (message instanceof PeerMessage.Restored) {
-            restored.told();
+            restoreMarker.onNotification();
         } else if (message instanceof Forward f) {
-            forwarded.forwarded(from, f);
-        } else if (message instanceof ForwardRefused r) {
-            session.refused(r, now);
+            forwarded.onForward(from, f);
+        } else if (message instanceof ForwardRejected r) {
+            session.onRejected(r, now);
         } else if (message instanceof SnapshotChunk c) {
-            transfers.received(from, c, now);
+            transfers.onChunk(from, c, now);
         } else if (message instanceof SnapshotProgress p) {
-            transfers.progress(from, p, now);
+            transfers.onProgress(from, p, now);
         }
     }
 
     @Override
-    public void founded() {
-        reads.askAgain();
+    public void onBootstrapped() {
+        reads.retryPending();
     }
 
     @Override
     public void membersChanged() {
-        world.events().membersChanged();
+        env.events().membersChanged();
     }
 
     @Override
     public void fatal(RuntimeException cause) {
-        world.events().fatal(cause);
+        env.events().fatal(cause);
     }
 
     @Override
@@ -337,22 +330,22 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public boolean storesNothing() {
-        return stored.all().isEmpty();
+        return stateWatcher.all().isEmpty();
     }
 
     /** Whether committed entries remain to be applied: if so, call {@link #endOfBatch} again. */
-    boolean behind() {
-        return applier.behind();
+    boolean hasBacklog() {
+        return applier.hasBacklog();
     }
 
     /** How long to wait for new work before the next call of {@link #endOfBatch}. */
     @Override
     public long idleNanos() {
-        if (behind() || consensus.awaitsFlush()) { // applying proposes the batches that were waiting for it
+        if (hasBacklog() || consensus.awaitsFlush()) { // applying proposes the batches that were waiting for it
             return 0;
         }
         long busy = session.busyNanos(now);
-        return Math.min(session.gatherNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
+        return Math.min(session.lingerNanos(now), busy == 0 ? Long.MAX_VALUE : busy);
     }
 
     @Override
@@ -364,14 +357,14 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     public void roleChanged(RaftRole from, RaftRole to, long term) {
         forwarded.termChanged();
         if (from == RaftRole.LEADER) {
-            membership.deposed();
+            membership.onLeadershipLost();
             transfers.stopSending();
             needSnapshot.clear();
         }
         Role before = role(from);
         Role after = role(to);
         if (before != after) {
-            world.events().roleChanged(before, after, term);
+            env.events().roleChanged(before, after, term);
         }
     }
 
@@ -379,17 +372,17 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     public void leaderChanged(@Nullable UUID leader, long term) {
         leaderChanged = true;
         membership.leaderChanged();
-        world.events().leaderChanged(leader == null ? null : membership.nameOf(leader), term);
+        env.events().leaderChanged(leader == null ? null : membership.nameOf(leader), term);
     }
 
     @Override
-    public long calendar(Configuration members) {
-        return wallClock.agreed(members, now);
+    public long wallClock(Configuration members) {
+        return wallClock.majorityTime(members, now);
     }
 
     @Override
-    public boolean restored() {
-        return restored.isNews();
+    public boolean wasRestoredFromBackup() {
+        return restoreMarker.needsRecording();
     }
 
     @Override
@@ -399,7 +392,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public void readReady(long readId, long index) {
-        reads.answered(readId, index, state().appliedIndex());
+        reads.onReadIndex(readId, index, state().appliedIndex());
     }
 
     @Override
@@ -408,8 +401,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     }
 
     @Override
-    public void acknowledgedIsGone(Member follower, long acknowledged) {
-        membership.refusals().oldCopy(follower, acknowledged);
+    public void followerLostEntries(Member follower, long acknowledged) {
+        membership.rejections().rejectStaleCopy(follower, acknowledged);
     }
 
     /** Returns the applied state. Loading a snapshot replaces the instance. */

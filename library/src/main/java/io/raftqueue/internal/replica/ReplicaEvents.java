@@ -16,13 +16,13 @@ public interface ReplicaEvents {
     void queueFull(String queue);
 
     /** Called when more messages of this queue have become available, as applied here. */
-    void arrived(String queue);
+    void messagesAvailable(String queue);
 
     /** Called at the end of {@link ReplicaCore#endOfBatch}. */
     default void batchEnded(long now) {}
 
     /** Describes the state of this node, for error messages. */
-    String situation();
+    String describeNode();
 
     /** Reports a fatal error: the node must stop. */
     void fatal(RuntimeException cause);

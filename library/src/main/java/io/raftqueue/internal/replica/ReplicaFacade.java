@@ -8,8 +8,8 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
@@ -66,55 +66,56 @@ public final class ReplicaFacade {
      * Returns the exception with which this member rejects the command (a read, if it is null), or null if it accepts
      * it.
      */
-    public @Nullable RaftQueueException refusal(@Nullable Command command, long heapGrowth) {
-        return admission.refusal(command, heapGrowth, status.facts());
+    public @Nullable RaftQueueException rejection(@Nullable Command command, long heapGrowth) {
+        return admission.rejection(command, heapGrowth, status.view());
     }
 
     public int formatLevel() {
         return core.membership.formatLevel();
     }
 
-    public @Nullable QueueFigures figures(String queue) {
-        return core.stored.of(queue);
+    public @Nullable ReplicatedQueueStats queueStats(String queue) {
+        return core.stateWatcher.of(queue);
     }
 
-    public List<QueueFigures> allFigures() {
-        return core.stored.all();
+    public List<ReplicatedQueueStats> allQueueStats() {
+        return core.stateWatcher.all();
     }
 
     public long secret() {
-        return core.stored.secret();
+        return core.stateWatcher.secret();
     }
 
-    public void wereRead(Result.Taken taken) {
-        core.snapshots.unread.wereRead(taken);
+    public void releaseBodies(Result.Taken taken) {
+        core.snapshots.unread.release(taken);
     }
 
     /** Logs which members have a wrong wall clock. */
     public void checkClocks(NodeStatus current, long wallMillis, long now) {
-        core.clocks.look(current, wallMillis, now);
+        core.clocks.check(current, wallMillis, now);
     }
 
     /**
      * Writes the latest snapshot and its messages. Throws the exception from {@code closedException} if the node closes
      * meanwhile.
      */
-    public void backup(OutputStream to, Supplier<RaftQueueException> ended) throws IOException, InterruptedException {
-        new BackupWriting(core, ended).write(to);
+    public void backup(OutputStream to, Supplier<RaftQueueException> closedException)
+            throws IOException, InterruptedException {
+        new ThrottledBackup(core, closedException).write(to);
     }
 
     // The Raft thread
 
     /** Publishes the status if it is due or has {@code changed}. */
-    public void publishStatus(long now, boolean news) {
-        if (status.post(now, news)) {
-            core.heap.look(core.state());
+    public void publishStatus(long now, boolean changed) {
+        if (status.publish(now, changed)) {
+            core.heap.refresh(core.state());
         }
     }
 
     /** Returns a pending message for operators about the free disk space, or null. */
-    public @Nullable String diskNews() {
-        return core.disk.news(core.now());
+    public @Nullable String pollDiskReport() {
+        return core.disk.pollReport(core.now());
     }
 
     public void submit(Submission call) {
@@ -131,7 +132,7 @@ public final class ReplicaFacade {
 
     public Messages messages(String queue, Set<StoredState> states, long fromId, int limit) {
         QueueState state = core.state();
-        QueueFigures figures = state.figures(queue);
+        ReplicatedQueueStats stats = state.stats(queue);
         List<StoredMessage> messages = state.messages(queue, states, fromId, limit);
         Map<UUID, String> members = new HashMap<>();
         for (StoredMessage message : messages) {
@@ -139,7 +140,7 @@ public final class ReplicaFacade {
                 members.computeIfAbsent(message.holder(), core.membership::nameOf);
             }
         }
-        return new Messages(figures == null ? 0 : figures.uid(), messages, core.wallClock.millis(), members);
+        return new Messages(stats == null ? 0 : stats.uid(), messages, core.wallClock.millis(), members);
     }
 
     public void snapshot(CompletableFuture<Void> caller) {
@@ -147,13 +148,13 @@ public final class ReplicaFacade {
             if (e == null) {
                 caller.complete(null);
             } else {
-                caller.completeExceptionally(e instanceof NoSpaceException ? core.disk.refusal() : e);
+                caller.completeExceptionally(e instanceof NoSpaceException ? core.disk.diskFullException() : e);
             }
         });
     }
 
-    public void askToJoin(String raftAddress) {
-        core.membership.askToJoin(raftAddress, core.now());
+    public void requestJoin(String raftAddress) {
+        core.membership.requestJoin(raftAddress, core.now());
     }
 
     public void changeMembership(
@@ -166,20 +167,20 @@ public final class ReplicaFacade {
         core.membership.requests().add(kind, id, raftAddress, force, caller, deadline, core.now());
     }
 
-    public void handOver(String id) {
-        core.membership.reach().handOverTo(id, core.now());
+    public void transferLeadership(String id) {
+        core.membership.reachability().transferLeadershipTo(id, core.now());
     }
 
     /**
      * Performs one step of a graceful shutdown. Returns whether nothing is in flight and no leadership remains to
      * transfer.
      */
-    public boolean tryToLeave() {
+    public boolean tryGracefulShutdown() {
         if (!core.session.idle()) {
             return false;
         }
         if (core.consensus.role() == RaftRole.LEADER) {
-            core.membership.reach().handOver(any -> true, core.now());
+            core.membership.reachability().transferLeadership(any -> true, core.now());
         }
         Configuration members = core.consensus.configuration();
         return core.consensus.role() != RaftRole.LEADER
@@ -190,8 +191,8 @@ public final class ReplicaFacade {
     // After the Raft thread has stopped
 
     /** Fails the calls that the Raft thread owned. */
-    public void endCalls(Supplier<RaftQueueException> notApplied, String why) {
-        core.session.close(notApplied, why);
+    public void failCalls(Supplier<RaftQueueException> notApplied, String reason) {
+        core.session.close(notApplied, reason);
         core.reads.close(notApplied);
         core.membership.requests().close(notApplied);
         core.snapshots.close(notApplied);

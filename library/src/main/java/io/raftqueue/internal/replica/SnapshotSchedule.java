@@ -44,13 +44,13 @@ final class SnapshotSchedule {
     /** How many other threads read the state now. */
     private int readers;
     /** Completes when the newest snapshot is written. */
-    private volatile CompletableFuture<Void> newest = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
 
     private volatile boolean reclaiming;
     /** Whether the lack of space for a snapshot has been logged. Confined to the thread that writes snapshots. */
-    private boolean toldNoRoom;
+    private boolean loggedNoSpace;
 
-    private long lookedAt;
+    private long checkedAt;
     private long reclaimedAt;
     private long lastIndex;
     private long bytes;
@@ -62,8 +62,8 @@ final class SnapshotSchedule {
     }
 
     /** Called after entries of {@code addedBytes} were applied. */
-    void applied(long more) {
-        bytes += more;
+    void applied(long addedBytes) {
+        bytes += addedBytes;
         long index = core.state().appliedIndex();
         if (!publishing && (index - lastIndex >= EVERY_ENTRIES || bytes >= EVERY_BYTES)) {
             var unused = publish();
@@ -82,16 +82,16 @@ final class SnapshotSchedule {
     }
 
     /**
-     * Runs {@code reader} on the current state on another thread, and passes its result to {@code then} on the raft
+     * Runs {@code reader} on the current state on another thread, and passes its result to {@code callback} on the raft
      * thread.
      */
-    <T> void read(Function<QueueState, T> reader, BiConsumer<T, Throwable> then) {
+    <T> void read(Function<QueueState, T> reader, BiConsumer<T, Throwable> callback) {
         QueueState state = core.state();
         readers++;
-        var unused = CompletableFuture.supplyAsync(() -> reader.apply(state), core.world.encodings())
-                .whenComplete((made, failure) -> core.world.raftThread().accept(() -> {
+        var unused = CompletableFuture.supplyAsync(() -> reader.apply(state), core.env.encodings())
+                .whenComplete((result, failure) -> core.env.raftThread().accept(() -> {
                     readers--;
-                    then.accept(made, failure);
+                    callback.accept(result, failure);
                 }));
     }
 
@@ -108,7 +108,7 @@ final class SnapshotSchedule {
         QueueState state = core.state();
         publishing = true;
         encoding = done;
-        newest = done;
+        latest = done;
         lastIndex = index;
         bytes = 0;
         read(QueueState::snapshot, (encoded, failure) -> {
@@ -131,35 +131,35 @@ final class SnapshotSchedule {
     private void write(SnapshotPoint point, byte[] state, CompletableFuture<Void> done) {
         SnapshotDraft draft = log.draftSnapshot(new StoredSnapshot(
                 point.index(), point.term(), point.time(), state, InternalEntryCodec.encode(point.configuration())));
-        core.world.background().execute(() -> {
+        core.env.background().execute(() -> {
             try {
                 log.publish(draft);
-                core.world.raftThread().accept(() -> core.consensus.snapshotInstalled(point, core.now()));
-                toldNoRoom = false;
+                core.env.raftThread().accept(() -> core.consensus.snapshotInstalled(point, core.now()));
+                loggedNoSpace = false;
                 done.complete(null);
             } catch (NoSpaceException full) { // retried soon
-                if (!toldNoRoom) {
-                    toldNoRoom = true;
-                    LOG.warn("{}: {}", core.world.self().name(), full.getMessage());
+                if (!loggedNoSpace) {
+                    loggedNoSpace = true;
+                    LOG.warn("{}: {}", core.env.self().name(), full.getMessage());
                 }
                 done.completeExceptionally(full);
             } catch (RuntimeException | Error e) { // the log has failed, and so has the node; or memory ran out
                 done.completeExceptionally(e);
                 throw e;
             } finally {
-                core.world.raftThread().accept(() -> publishing = false);
+                core.env.raftThread().accept(() -> publishing = false);
             }
         });
     }
 
     void tick(long now) {
-        boolean scarce = log.isScarce(core.disk.figures());
-        if (reclaiming || now - lookedAt < (scarce ? RECLAIM_SOON_NANOS : RECLAIM_NANOS)) {
+        boolean scarce = log.isLowOnSpace(core.disk.stats());
+        if (reclaiming || now - checkedAt < (scarce ? RECLAIM_SOON_NANOS : RECLAIM_NANOS)) {
             return;
         }
-        lookedAt = now;
-        long held = lagging.lackFrom(core, now);
-        log.keepFrom(held);
+        checkedAt = now;
+        long held = lagging.minReplicatedIndex(core, now);
+        log.retainFrom(held);
         // A lagging member may still need the messages that it took, so space is freed sooner only if there is none.
         boolean soon = scarce && !publishing && held >= log.snapshotIndex();
         if (soon) {
@@ -175,14 +175,14 @@ final class SnapshotSchedule {
 
     /** Fails the snapshot that callers are waiting for, because the node is closing. */
     void close(Supplier<? extends RuntimeException> cause) {
-        newest.completeExceptionally(cause.get());
+        latest.completeExceptionally(cause.get());
     }
 
     private void reclaim(long now) {
         reclaimedAt = now;
         Set<MessageRange> wanted = unread.messages(now);
         reclaiming = true;
-        core.world.background().execute(() -> {
+        core.env.background().execute(() -> {
             try {
                 log.reclaim(wanted);
             } finally {

@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  */
 final class SnapshotTransfers {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfers.class);
-    private static final int PIECE = 512 << 10;
+    private static final int CHUNK_BYTES = 512 << 10;
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
     /**
      * The backoff after a transfer whose receiver responded but made no progress. Meanwhile the log reclaims space, see
      * {@link SnapshotSchedule}.
@@ -38,9 +38,9 @@ final class SnapshotTransfers {
     /**
      * While the node is serving traffic, a transfer pauses after each chunk for this multiple of the chunk's duration.
      */
-    private static final int REST = 2;
+    private static final int PAUSE_FACTOR = 2;
 
-    private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final class Outgoing {
         final long id;
@@ -55,15 +55,15 @@ final class SnapshotTransfers {
          */
         long reached;
         /** Whether the last response showed no progress. */
-        boolean stalls;
+        boolean stalled;
 
         long sentAt;
         long progressAt;
         /** The last log index when the last chunk was sent. If the log has grown since, the node is serving traffic. */
         long logEnd;
 
-        boolean resting;
-        long restUntil;
+        boolean paused;
+        long pausedUntil;
         boolean reading;
 
         Outgoing(long id, OutgoingSnapshot source, long term, long now) {
@@ -80,7 +80,7 @@ final class SnapshotTransfers {
     private final SegmentedLog log;
     private final Map<UUID, Outgoing> outgoing = new HashMap<>();
     /** Until when a stalled receiver gets no new transfer. */
-    private final Map<UUID, Long> pauses = new HashMap<>();
+    private final Map<UUID, Long> backoffUntil = new HashMap<>();
 
     private @Nullable Incoming incoming;
     private long receivedAt;
@@ -97,12 +97,12 @@ final class SnapshotTransfers {
     /** Starts a transfer at the request of the leader's consensus module. */
     void begin(Member follower, long now) {
         close(outgoing.remove(follower.incarnation()));
-        Long pause = pauses.get(follower.incarnation());
+        Long pause = backoffUntil.get(follower.incarnation());
         if (pause != null && now - pause < 0) {
             core.consensus.snapshotFailed(follower.incarnation(), now);
             return;
         }
-        pauses.remove(follower.incarnation());
+        backoffUntil.remove(follower.incarnation());
         OutgoingSnapshot source = log.openSnapshotSource(snapshot -> takenBy(follower, snapshot));
         if (source == null) {
             core.consensus.snapshotFailed(follower.incarnation(), now);
@@ -118,7 +118,7 @@ final class SnapshotTransfers {
      * snapshot.
      */
     private static List<MessageRange> takenBy(Member member, StoredSnapshot snapshot) {
-        return QueueState.restore(snapshot.state()).keptTakes(member.incarnation()).stream()
+        return QueueState.restore(snapshot.state()).cachedTakes(member.incarnation()).stream()
                 .map(ClientSession::messages)
                 .toList();
     }
@@ -128,13 +128,13 @@ final class SnapshotTransfers {
             return;
         }
         transfer.reading = true;
-        transfer.resting = false;
+        transfer.paused = false;
         transfer.sentAt = now;
         transfer.logEnd = log.lastIndex();
         long offset = transfer.offset;
-        core.world.background().execute(() -> {
-            byte[] piece = transfer.source.read(offset, PIECE);
-            core.world.raftThread().accept(() -> {
+        core.env.background().execute(() -> {
+            byte[] chunk = transfer.source.read(offset, CHUNK_BYTES);
+            core.env.raftThread().accept(() -> {
                 transfer.reading = false;
                 if (outgoing.get(follower) == transfer && transfer.offset == offset) {
                     core.membership.send(
@@ -144,20 +144,20 @@ final class SnapshotTransfers {
                                     transfer.source.index(),
                                     transfer.id,
                                     offset,
-                                    piece.length < PIECE,
-                                    piece));
+                                    chunk.length < CHUNK_BYTES,
+                                    chunk));
                 }
             });
         });
     }
 
-    void progress(UUID follower, SnapshotProgress progress, long now) {
+    void onProgress(UUID follower, SnapshotProgress progress, long now) {
         Outgoing transfer = outgoing.get(follower);
         if (transfer == null || transfer.id != progress.transferId()) {
             return;
         }
-        transfer.stalls = progress.nextOffset() <= transfer.reached;
-        if (!transfer.stalls) {
+        transfer.stalled = progress.nextOffset() <= transfer.reached;
+        if (!transfer.stalled) {
             transfer.reached = progress.nextOffset();
             transfer.progressAt = now;
         }
@@ -170,14 +170,14 @@ final class SnapshotTransfers {
             if (log.lastIndex() == transfer.logEnd) {
                 readAndSend(follower, transfer, now);
             } else {
-                transfer.resting = true;
-                transfer.restUntil = now + Math.min(LONGEST_REST_NANOS, REST * (now - transfer.sentAt));
+                transfer.paused = true;
+                transfer.pausedUntil = now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - transfer.sentAt));
             }
         }
     }
 
     /** Handles a chunk from the leader. */
-    void received(UUID leader, SnapshotChunk chunk, long now) {
+    void onChunk(UUID leader, SnapshotChunk chunk, long now) {
         if (writing) {
             return;
         }
@@ -203,24 +203,24 @@ final class SnapshotTransfers {
         Incoming into = current;
         receivedAt = now;
         writing = true;
-        core.world.background().execute(() -> {
+        core.env.background().execute(() -> {
             long next = -1;
             try {
                 next = into.receiver().write(chunk.offset(), chunk.bytes());
             } finally {
                 long reached = next;
-                core.world.raftThread().accept(() -> written(into, reached));
+                core.env.raftThread().accept(() -> onChunkWritten(into, reached));
             }
         });
     }
 
-    private void written(Incoming from, long next) {
+    private void onChunkWritten(Incoming from, long next) {
         writing = false;
         if (!from.equals(incoming)) {
             return;
         }
         if (next < 0) {
-            giveUp(from);
+            abort(from);
         } else if (from.receiver().complete()) {
             install(from, next);
         } else {
@@ -233,17 +233,17 @@ final class SnapshotTransfers {
             StoredSnapshot snapshot = from.receiver().install();
             incoming = null;
             if (snapshot != null) {
-                core.applier.installed(snapshot);
+                core.applier.onSnapshotInstalled(snapshot);
             }
             core.membership.send(from.leader(), new SnapshotProgress(from.transferId(), next, true));
         } catch (NoSpaceException full) {
             LOG.warn("a received snapshot was not installed: {}", full.getMessage());
-            giveUp(from);
+            abort(from);
         }
     }
 
     /** Aborts the transfer. The leader starts another when it gets no response. */
-    private void giveUp(Incoming from) {
+    private void abort(Incoming from) {
         incoming = null;
         from.receiver().close();
     }
@@ -251,20 +251,20 @@ final class SnapshotTransfers {
     void tick(long now) {
         for (Map.Entry<UUID, Outgoing> e : List.copyOf(outgoing.entrySet())) {
             Outgoing transfer = e.getValue();
-            if (now - transfer.progressAt >= GIVE_UP_NANOS) {
+            if (now - transfer.progressAt >= TIMEOUT_NANOS) {
                 outgoing.remove(e.getKey());
                 close(transfer);
-                if (transfer.stalls) {
-                    pauses.put(e.getKey(), now + STALLED_PAUSE_NANOS);
+                if (transfer.stalled) {
+                    backoffUntil.put(e.getKey(), now + STALLED_PAUSE_NANOS);
                 }
                 core.consensus.snapshotFailed(e.getKey(), now);
-            } else if (transfer.resting ? now - transfer.restUntil >= 0 : now - transfer.sentAt >= RESEND_NANOS) {
+            } else if (transfer.paused ? now - transfer.pausedUntil >= 0 : now - transfer.sentAt >= RESEND_NANOS) {
                 readAndSend(e.getKey(), transfer, now);
             }
         }
         Incoming abandoned = incoming;
-        if (abandoned != null && !writing && now - receivedAt >= GIVE_UP_NANOS) {
-            giveUp(abandoned); // its leader is gone, or sends log entries instead
+        if (abandoned != null && !writing && now - receivedAt >= TIMEOUT_NANOS) {
+            abort(abandoned); // its leader is gone, or sends log entries instead
         }
     }
 
@@ -284,7 +284,7 @@ final class SnapshotTransfers {
     void stopSending() {
         outgoing.values().forEach(this::close);
         outgoing.clear();
-        pauses.clear();
+        backoffUntil.clear();
     }
 
     void close() {
@@ -298,7 +298,7 @@ final class SnapshotTransfers {
     /** Waits for a running read, because {@code background} runs one task at a time. */
     private void close(@Nullable Outgoing transfer) {
         if (transfer != null) {
-            core.world.background().execute(transfer.source::close);
+            core.env.background().execute(transfer.source::close);
         }
     }
 }

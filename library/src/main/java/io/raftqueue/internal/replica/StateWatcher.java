@@ -1,8 +1,8 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.log.SegmentedLog;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Observes state changes: updates the log's body index, maintains queue stats that any thread may read, and reports new
  * messages.
  */
-final class StateWatcher extends BodyPlaces {
+final class StateWatcher extends BodyIndexUpdater {
     private final ReplicaEvents events;
-    private final Map<String, QueueFigures> figures = new ConcurrentSkipListMap<>();
+    private final Map<String, ReplicatedQueueStats> statsByQueue = new ConcurrentSkipListMap<>();
 
     private volatile long secret;
 
@@ -27,7 +27,7 @@ final class StateWatcher extends BodyPlaces {
     @Override
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
-        figures.remove(queue);
+        statsByQueue.remove(queue);
         events.queuesChanged();
     }
 
@@ -42,16 +42,16 @@ final class StateWatcher extends BodyPlaces {
     }
 
     @Override
-    public void figures(QueueFigures now) {
-        QueueFigures before = figures.put(now.name(), now);
+    public void stats(ReplicatedQueueStats now) {
+        ReplicatedQueueStats before = statsByQueue.put(now.name(), now);
         if (before == null) {
             events.queuesChanged();
         }
         if (now.refused() > (before == null ? 0 : before.refused())) {
             events.queueFull(now.name());
         }
-        if (now.offersMore(before)) {
-            events.arrived(now.name());
+        if (now.hasMoreAvailableThan(before)) {
+            events.messagesAvailable(now.name());
         }
     }
 
@@ -61,23 +61,25 @@ final class StateWatcher extends BodyPlaces {
      */
     void reset(QueueState state) {
         secret = state.secret();
-        List<QueueFigures> all = state.allFigures();
-        all.forEach(f -> figures.put(f.name(), f));
-        figures.keySet().retainAll(all.stream().map(QueueFigures::name).collect(Collectors.toSet()));
-        for (QueueFigures f : all) {
+        List<ReplicatedQueueStats> all = state.allStats();
+        all.forEach(f -> statsByQueue.put(f.name(), f));
+        statsByQueue
+                .keySet()
+                .retainAll(all.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet()));
+        for (ReplicatedQueueStats f : all) {
             if (f.depth() > 0) {
-                events.arrived(f.name());
+                events.messagesAvailable(f.name());
             }
         }
         events.queuesChanged();
     }
 
     @Nullable
-    QueueFigures of(String queue) {
-        return figures.get(queue);
+    ReplicatedQueueStats of(String queue) {
+        return statsByQueue.get(queue);
     }
 
-    List<QueueFigures> all() {
-        return List.copyOf(figures.values());
+    List<ReplicatedQueueStats> all() {
+        return List.copyOf(statsByQueue.values());
     }
 }

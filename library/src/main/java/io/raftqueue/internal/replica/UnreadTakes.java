@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Messages that callers took and have not read yet. The log keeps them for a limited time. */
 final class UnreadTakes {
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(6);
+    private static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(6);
 
     /** When each range was taken. */
     private final Map<MessageRange, Long> unread = new ConcurrentHashMap<>();
@@ -19,26 +19,26 @@ final class UnreadTakes {
     /**
      * Retains the taken messages. Call it on the Raft thread, before a snapshot without them lets the log delete them.
      */
-    void took(List<? extends Result> results, long now) {
+    void retain(List<? extends Result> results, long now) {
         for (Result result : results) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
-                took(ClientSession.messages(taken), now);
+                retain(ClientSession.messages(taken), now);
             }
         }
     }
 
-    void took(MessageRange messages, long now) {
+    void retain(MessageRange messages, long now) {
         unread.put(messages, now);
     }
 
     /** Releases messages that have been read. Thread-safe. */
-    void wereRead(Result.Taken taken) {
+    void release(Result.Taken taken) {
         unread.remove(ClientSession.messages(taken));
     }
 
     /** Returns a live view of the unread messages, after evicting the expired ones. */
     Set<MessageRange> messages(long now) {
-        unread.values().removeIf(since -> now - since >= PATIENCE_NANOS);
+        unread.values().removeIf(since -> now - since >= RETENTION_NANOS);
         return unread.keySet();
     }
 }

@@ -47,10 +47,10 @@ public record QueueSetting(
         FLAG("true or false");
 
         /** Describes the value's syntax for error messages. */
-        public final String written;
+        public final String syntax;
 
-        Kind(String written) {
-            this.written = written;
+        Kind(String syntax) {
+            this.syntax = syntax;
         }
     }
 
@@ -59,7 +59,7 @@ public record QueueSetting(
         QueueSettings apply(QueueSettings settings, long value);
     }
 
-    private static final int LONGEST_QUOTE = 60;
+    private static final int MAX_QUOTE_LENGTH = 60;
 
     public String text(QueueSettings settings) {
         long number = value.applyAsLong(settings);
@@ -71,7 +71,7 @@ public record QueueSetting(
     }
 
     /** Parses a value. Throws IllegalArgumentException if it is malformed. */
-    public long read(String text) {
+    public long parse(String text) {
         Duration time = TimeText.parse(text);
         if (kind == Kind.COUNT && text.matches("[0-9]{1,18}")) {
             return Long.parseLong(text);
@@ -80,11 +80,11 @@ public record QueueSetting(
         } else if (kind == Kind.FLAG && text.matches("true|false")) {
             return text.equals("true") ? 1 : 0;
         }
-        throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it must be " + kind.written);
+        throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it must be " + kind.syntax);
     }
 
-    private static String quoted(String given) {
-        return "\"" + (given.length() > LONGEST_QUOTE ? given.substring(0, LONGEST_QUOTE) + "…" : given) + "\"";
+    private static String quoted(String text) {
+        return "\"" + (text.length() > MAX_QUOTE_LENGTH ? text.substring(0, MAX_QUOTE_LENGTH) + "…" : text) + "\"";
     }
 
     private static QueueSetting count(

@@ -8,21 +8,21 @@ public final class RefusedRequest extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** The reason for the rejection. */
-    public enum Why {
+    public enum Reason {
         NO_SUCH_QUEUE,
         LEASED,
         /** The state machine does not know the session, or the result for this request number. */
         SESSION_OVER
     }
 
-    private final Why why;
+    private final Reason reason;
 
-    public RefusedRequest(Why why, String message) {
+    public RefusedRequest(Reason reason, String message) {
         super(message, null, false, false);
-        this.why = why;
+        this.reason = reason;
     }
 
-    public Why why() {
-        return why;
+    public Reason reason() {
+        return reason;
     }
 }

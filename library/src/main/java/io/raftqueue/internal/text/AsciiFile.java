@@ -14,7 +14,7 @@ public final class AsciiFile {
     public static String text(byte[] bytes) {
         int first = bytes.length < 2 ? 0 : ((bytes[0] & 0xff) << 8) | (bytes[1] & 0xff);
         Charset charset = first == 0xfffe || first == 0xfeff ? StandardCharsets.UTF_16 : StandardCharsets.ISO_8859_1;
-        boolean marked = first == 0xefbb && bytes.length > 2 && (bytes[2] & 0xff) == 0xbf;
-        return new String(bytes, marked ? 3 : 0, bytes.length - (marked ? 3 : 0), charset);
+        boolean hasBom = first == 0xefbb && bytes.length > 2 && (bytes[2] & 0xff) == 0xbf;
+        return new String(bytes, hasBom ? 3 : 0, bytes.length - (hasBom ? 3 : 0), charset);
     }
 }

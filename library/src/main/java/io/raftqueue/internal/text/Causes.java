@@ -9,7 +9,7 @@ public final class Causes {
     private Causes() {}
 
     /** Returns the cause of a CompletionException, or the failure itself. */
-    public static Throwable unwrapped(Throwable failure) {
+    public static Throwable unwrap(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
@@ -26,11 +26,11 @@ public final class Causes {
     }
 
     /** Returns the text supplied by a user's object, or its class name if that throws. */
-    public static String textOf(Object who, Supplier<@Nullable String> text) {
+    public static String textOf(Object source, Supplier<@Nullable String> text) {
         try {
             return String.valueOf(text.get());
         } catch (RuntimeException | Error e) {
-            return who.getClass().getName();
+            return source.getClass().getName();
         }
     }
 }

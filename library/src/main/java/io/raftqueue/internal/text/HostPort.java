@@ -14,15 +14,15 @@ import java.util.stream.Stream;
  */
 public record HostPort(String host, int port) {
     /** A host name has at most 253 characters. */
-    private static final int LONGEST = 300;
+    private static final int MAX_LENGTH = 300;
 
     public enum Use {
         /** An address to connect to, which needs a host and a port. */
-        TO_REACH,
+        CONNECT,
         /** An address to listen on. An empty host means all interfaces. */
-        TO_LISTEN,
+        BIND,
         /** Like {@link #BIND}, and port 0 means any free port. */
-        TO_LISTEN_ANYWHERE
+        BIND_ANY_PORT
     }
 
     /**
@@ -36,13 +36,13 @@ public record HostPort(String host, int port) {
         boolean bracketed = host.startsWith("[") && host.endsWith("]");
         String bare = bracketed ? host.substring(1, host.length() - 1) : host;
         int port = port(text, colon + 1);
-        if (colon < 0 || port < 0 || text.length() > LONGEST || !isHost(bare, bracketed)) {
-            throw malformed(flaw(text));
+        if (colon < 0 || port < 0 || text.length() > MAX_LENGTH || !isHost(bare, bracketed)) {
+            throw malformed(describeProblem(text));
         } else if (bracketed && bare.indexOf(':') < 0) {
             throw malformed("only an IPv6 address goes in brackets");
-        } else if (port > 65_535 || (port == 0 && use != Use.TO_LISTEN_ANYWHERE)) {
+        } else if (port > 65_535 || (port == 0 && use != Use.BIND_ANY_PORT)) {
             throw malformed("the port must be 1 to 65535");
-        } else if (bare.isEmpty() && use == Use.TO_REACH) {
+        } else if (bare.isEmpty() && use == Use.CONNECT) {
             throw malformed("it has no host, which others need to connect to it");
         }
         return new HostPort(bare, port);
@@ -53,12 +53,12 @@ public record HostPort(String host, int port) {
      *
      * @param label the purpose of the address
      */
-    public static HostPort parse(String what, String text, Use use) {
+    public static HostPort parse(String label, String text, Use use) {
         try {
             return parse(text, use);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    what + " \"" + text.substring(0, Math.min(LONGEST, text.length())) + "\" is malformed: "
+                    label + " \"" + text.substring(0, Math.min(MAX_LENGTH, text.length())) + "\" is malformed: "
                             + e.getMessage(),
                     e);
         }
@@ -91,8 +91,8 @@ public record HostPort(String host, int port) {
         return true;
     }
 
-    private static String flaw(String text) {
-        if (text.length() > LONGEST) {
+    private static String describeProblem(String text) {
+        if (text.length() > MAX_LENGTH) {
             return "it has " + text.length() + " characters";
         } else if (text.contains("://")) {
             return "leave the " + text.substring(0, text.indexOf("://") + 3) + " out";
@@ -102,8 +102,8 @@ public record HostPort(String host, int port) {
         return text.contains(":") ? "it is not host:port" : "it has no port";
     }
 
-    private static IllegalArgumentException malformed(String why) {
-        return new IllegalArgumentException(why + "; write it as localhost:3001 or [::1]:3001");
+    private static IllegalArgumentException malformed(String reason) {
+        return new IllegalArgumentException(reason + "; write it as localhost:3001 or [::1]:3001");
     }
 
     /**

@@ -10,7 +10,7 @@ public final class Name {
     public static final int MAX_LENGTH = 128;
 
     /** The maximum length of an invalid name quoted in an exception. */
-    private static final int LONGEST_QUOTE = 200;
+    private static final int MAX_QUOTE_LENGTH = 200;
 
     private static final Pattern NODE_ID = Pattern.compile("[^\\s,=\\p{Cntrl}\\p{Cs}]{1," + MAX_LENGTH + "}");
 
@@ -21,9 +21,10 @@ public final class Name {
      *
      * @param label the kind of name, for the exception message
      */
-    public static String checked(String what, String name) {
+    public static String checked(String label, String name) {
         if (!isValid(name)) {
-            throw new IllegalArgumentException(what + " \"" + name.substring(0, Math.min(LONGEST_QUOTE, name.length()))
+            throw new IllegalArgumentException(label + " \""
+                    + name.substring(0, Math.min(MAX_QUOTE_LENGTH, name.length()))
                     + "\" is not usable: it must be 1 to " + MAX_LENGTH + " of the characters A-Z a-z 0-9 . _ -");
         }
         return name;
@@ -32,7 +33,7 @@ public final class Name {
     /** As {@link #checked}, for the id of a node. */
     public static String checkedNodeId(String id) {
         if (!NODE_ID.matcher(id).matches()) {
-            throw new IllegalArgumentException("id \"" + id.substring(0, Math.min(LONGEST_QUOTE, id.length()))
+            throw new IllegalArgumentException("id \"" + id.substring(0, Math.min(MAX_QUOTE_LENGTH, id.length()))
                     + "\" is not usable: it must be 1 to " + MAX_LENGTH
                     + " characters without whitespace, commas or =, such as node01");
         }

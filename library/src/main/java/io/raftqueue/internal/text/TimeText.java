@@ -34,16 +34,16 @@ public final class TimeText {
     }
 
     /** Returns the time if it is in this range, and throws an IllegalArgumentException otherwise. */
-    public static Duration checked(String what, Duration time, Duration least, Duration most) {
-        if (time.compareTo(least) < 0 || time.compareTo(most) > 0) {
+    public static Duration checked(String label, Duration time, Duration min, Duration max) {
+        if (time.compareTo(min) < 0 || time.compareTo(max) > 0) {
             throw new IllegalArgumentException(
-                    what + " is " + of(time) + ": it must be " + of(least) + " to " + of(most));
+                    label + " is " + of(time) + ": it must be " + of(min) + " to " + of(max));
         }
         return time;
     }
 
     /** Formats a measured time, rounded to whole seconds from one second up. */
-    public static String about(long millis) {
+    public static String rounded(long millis) {
         return of(millis < 1_000 ? millis : (millis + 500) / 1_000 * 1_000);
     }
 
@@ -54,8 +54,8 @@ public final class TimeText {
     /** Formats a duration in the largest unit that needs no fraction, down to milliseconds. */
     public static String of(Duration time) {
         long seconds = time.getSeconds();
-        boolean few = seconds == (int) seconds; // milliseconds are irrelevant in larger values
-        if (time.isZero() || (few && time.getNano() > 0)) {
+        boolean fitsInt = seconds == (int) seconds; // milliseconds are irrelevant in larger values
+        if (time.isZero() || (fitsInt && time.getNano() > 0)) {
             return time.toMillis() + "ms";
         }
         long[] units = {86_400, 3_600, 60, 1};

@@ -28,16 +28,18 @@ public final class ClientTrust {
             }
             Path path = tls.path();
             if (path == null) {
-                SSLContext own = tls.context() == null ? null : tls.context().get();
-                if (own == null) {
+                SSLContext supplied =
+                        tls.context() == null ? null : tls.context().get();
+                if (supplied == null) {
                     throw new IllegalStateException("Tls.of(…) gave no SSLContext");
                 }
-                return own;
+                return supplied;
             }
             Path file = Files.isDirectory(path) ? path.resolve(PemFiles.AUTHORITIES) : path;
             List<X509Certificate> all = Pem.parse(file, PemFiles.bytes(file)).certificates();
             List<X509Certificate> trusted = all.stream()
-                    .filter(one -> one.getBasicConstraints() >= 0 || PemFiles.isSignedBy(one, one))
+                    .filter(certificate ->
+                            certificate.getBasicConstraints() >= 0 || PemFiles.isSignedBy(certificate, certificate))
                     .toList();
             if (trusted.isEmpty()) {
                 throw new IllegalStateException(file

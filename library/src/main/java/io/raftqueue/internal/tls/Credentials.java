@@ -21,14 +21,14 @@ record Credentials(
         SSLContext https,
         @Nullable MemberTrust trust) {
 
-    X509Certificate own() {
+    X509Certificate leaf() {
         return chain.get(0);
     }
 
     /** Returns the earliest expiry time in the chain. */
     Instant expiresAt() {
         return chain.stream()
-                .map(one -> one.getNotAfter().toInstant())
+                .map(certificate -> certificate.getNotAfter().toInstant())
                 .min(Comparator.naturalOrder())
                 .orElseThrow();
     }

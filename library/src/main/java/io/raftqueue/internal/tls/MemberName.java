@@ -23,7 +23,7 @@ record MemberName(String cluster, String id) {
     static List<MemberName> of(X509Certificate certificate) {
         var uris = new ArrayList<MemberName>();
         var hosts = new ArrayList<MemberName>();
-        for (List<?> name : alternatives(certificate)) {
+        for (List<?> name : subjectAltNames(certificate)) {
             String text = String.valueOf(name.get(1));
             if (name.get(0).equals(URI) && text.startsWith(URN)) {
                 int colon = text.indexOf(':', URN.length());
@@ -41,7 +41,7 @@ record MemberName(String cluster, String id) {
         return uris.isEmpty() ? hosts : uris;
     }
 
-    private static Collection<List<?>> alternatives(X509Certificate certificate) {
+    private static Collection<List<?>> subjectAltNames(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return names == null ? List.of() : names;
@@ -58,7 +58,7 @@ record MemberName(String cluster, String id) {
         }
     }
 
-    boolean is(String member) {
+    boolean matches(String member) {
         return cluster.startsWith(DOMAIN)
                 ? id.equals("*") || id.equals(member.toLowerCase(Locale.ROOT))
                 : id.equals(member);

@@ -26,12 +26,12 @@ final class MemberTrust extends X509ExtendedTrustManager {
      * @param id this node's id; empty if it is not known yet
      * @throws CertificateException with the remedy, if the local certificate does not name this node
      */
-    MemberTrust(@Nullable X509ExtendedTrustManager authorities, X509Certificate own, String id)
+    MemberTrust(@Nullable X509ExtendedTrustManager authorities, X509Certificate localCertificate, String id)
             throws CertificateException {
         this.authorities = authorities;
-        List<MemberName> names = MemberName.of(own);
+        List<MemberName> names = MemberName.of(localCertificate);
         this.clusters = names.stream()
-                .filter(name -> id.isEmpty() || name.is(id))
+                .filter(name -> id.isEmpty() || name.matches(id))
                 .map(MemberName::cluster)
                 .collect(Collectors.toSet());
         if (clusters.isEmpty()) {
@@ -48,11 +48,11 @@ final class MemberTrust extends X509ExtendedTrustManager {
      *
      * @throws CertificateException with the cause and the remedy
      */
-    List<MemberName> members(X509Certificate[] chain, boolean ofClient) throws CertificateException {
+    List<MemberName> verifyMember(X509Certificate[] chain, boolean isClient) throws CertificateException {
         Instant now = Instant.now();
-        for (X509Certificate one : chain) {
-            Instant from = one.getNotBefore().toInstant();
-            Instant until = one.getNotAfter().toInstant();
+        for (X509Certificate certificate : chain) {
+            Instant from = certificate.getNotBefore().toInstant();
+            Instant until = certificate.getNotAfter().toInstant();
             if (now.isAfter(until)) {
                 throw new CertificateException(
                         "its certificate expired at " + until + ": give it a new one of the same authority");
@@ -62,24 +62,24 @@ final class MemberTrust extends X509ExtendedTrustManager {
                         + " on, which is in the future here: compare the clocks of both machines");
             }
         }
-        verifyAuthority(chain, ofClient);
+        verifyAuthority(chain, isClient);
         List<MemberName> names = MemberName.of(chain[0]);
-        List<MemberName> here =
+        List<MemberName> inCluster =
                 names.stream().filter(name -> clusters.contains(name.cluster())).toList();
-        if (here.isEmpty()) {
+        if (inCluster.isEmpty()) {
             throw new CertificateException("its certificate is for " + (names.isEmpty() ? "no member" : text(names))
                     + ", and this node is in cluster " + String.join(" or ", clusters)
                     + ": use certificates that name this cluster");
         }
-        return here;
+        return inCluster;
     }
 
-    private void verifyAuthority(X509Certificate[] chain, boolean ofClient) throws CertificateException {
+    private void verifyAuthority(X509Certificate[] chain, boolean isClient) throws CertificateException {
         if (authorities == null) {
             return;
         }
         try {
-            if (ofClient) {
+            if (isClient) {
                 authorities.checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
             } else {
                 authorities.checkServerTrusted(chain, "UNKNOWN");
@@ -87,7 +87,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
         } catch (CertificateException e) {
             String signer = chain[chain.length - 1].getIssuerX500Principal().getName();
             String trusted = Stream.of(authorities.getAcceptedIssuers())
-                    .map(one -> one.getSubjectX500Principal().getName())
+                    .map(certificate -> certificate.getSubjectX500Principal().getName())
                     .distinct()
                     .collect(Collectors.joining(" or "));
             String cause = trusted.contains(signer)
@@ -110,32 +110,32 @@ final class MemberTrust extends X509ExtendedTrustManager {
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        members(chain, true);
+        verifyMember(chain, true);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        members(chain, true);
+        verifyMember(chain, true);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        members(chain, true);
+        verifyMember(chain, true);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        members(chain, false);
+        verifyMember(chain, false);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        members(chain, false);
+        verifyMember(chain, false);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        members(chain, false);
+        verifyMember(chain, false);
     }
 
     @Override

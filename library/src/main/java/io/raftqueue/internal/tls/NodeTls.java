@@ -36,14 +36,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
-    private static final long LOOK_SECONDS = 1;
-    private static final long ASK_SECONDS = 10;
+    private static final long FILE_CHECK_SECONDS = 1;
+    private static final long CONTEXT_CHECK_SECONDS = 10;
     private static final long WARNING_DAYS = 30;
 
     /** The ALPN protocols of the bulk data connection and of the control connection. */
     private static final String DATA = "raftqueue-data";
 
-    private static final String REST = "raftqueue";
+    private static final String CONTROL = "raftqueue";
 
     private final Tls tls;
     /** The member's id, empty until it is known; null for a server that serves only clients. */
@@ -54,37 +54,37 @@ public final class NodeTls implements AutoCloseable {
     /** The authenticated peer connections, which may have to be closed later. */
     private final Set<TlsConnection> open = ConcurrentHashMap.newKeySet();
 
-    private final ScheduledExecutorService looks;
-    private volatile Credentials now;
+    private final ScheduledExecutorService reloader;
+    private volatile Credentials current;
 
     /** The file contents last loaded, and those seen at the last check. Confined to the reload thread. */
-    private @Nullable Map<Path, byte[]> read;
+    private @Nullable Map<Path, byte[]> loadedContents;
 
-    private @Nullable Map<Path, byte[]> seen;
-    private @Nullable String refused;
+    private @Nullable Map<Path, byte[]> lastContents;
+    private @Nullable String lastError;
 
-    private int refusals;
+    private int errorCount;
     /** The days left at the last warning. */
-    private long warnedAt = Long.MAX_VALUE;
+    private long warnedDaysLeft = Long.MAX_VALUE;
 
     private NodeTls(Tls tls, @Nullable String member) {
         this.tls = tls;
         this.member = member;
         Path path = tls.path();
         if (path != null) {
-            read = new PemFiles(path).contents();
-            seen = read;
-            now = ofFiles(new PemFiles(path), read);
+            loadedContents = new PemFiles(path).contents();
+            lastContents = loadedContents;
+            current = ofFiles(new PemFiles(path), loadedContents);
         } else {
-            now = ofApplication(Objects.requireNonNull(tls.context()).get());
+            current = ofApplication(Objects.requireNonNull(tls.context()).get());
         }
-        looks = Executors.newSingleThreadScheduledExecutor(task -> {
+        reloader = Executors.newSingleThreadScheduledExecutor(task -> {
             Thread thread = new Thread(task, "raftqueue-tls");
             thread.setDaemon(true);
             return thread;
         });
-        long pause = path != null ? LOOK_SECONDS : ASK_SECONDS;
-        var unused = looks.scheduleWithFixedDelay(this::look, pause, pause, TimeUnit.SECONDS);
+        long pause = path != null ? FILE_CHECK_SECONDS : CONTEXT_CHECK_SECONDS;
+        var unused = reloader.scheduleWithFixedDelay(this::checkForChanges, pause, pause, TimeUnit.SECONDS);
     }
 
     /**
@@ -102,12 +102,12 @@ public final class NodeTls implements AutoCloseable {
      *
      * @throws IllegalStateException with the cause and the remedy
      */
-    public void isMember(String id) {
+    public void setMemberId(String id) {
         if (!id.equals(member)) {
             member = id;
-            now = tls.path() != null
+            current = tls.path() != null
                     ? ofFiles(new PemFiles(tls.path()), new PemFiles(tls.path()).contents())
-                    : ofApplication(now.members());
+                    : ofApplication(current.members());
         }
     }
 
@@ -126,14 +126,14 @@ public final class NodeTls implements AutoCloseable {
      * connection.
      */
     public SSLContext members() {
-        return now.members();
+        return current.members();
     }
 
     /**
      * Returns the context for clients, which need no certificate. It changes on reload, so get it for each connection.
      */
     public SSLContext https() {
-        return now.https();
+        return current.https();
     }
 
     /**
@@ -142,18 +142,19 @@ public final class NodeTls implements AutoCloseable {
      *
      * @param denied tests a member id; called on any thread, and its result may change
      */
-    public void lockOut(Predicate<String> refused) {
-        lockedOut = refused;
+    public void lockOut(Predicate<String> denied) {
+        lockedOut = denied;
     }
 
     /** Whether plaintext connections are also accepted. */
-    public boolean prefers() {
+    public boolean allowsPlaintext() {
         return tls.prefers();
     }
 
     /** Returns the whole days until the node's certificate or an intermediate one expires; negative afterwards. */
     public long daysLeft() {
-        return Math.floorDiv(Duration.between(Instant.now(), now.expiresAt()).toMillis(), TimeUnit.DAYS.toMillis(1));
+        return Math.floorDiv(
+                Duration.between(Instant.now(), current.expiresAt()).toMillis(), TimeUnit.DAYS.toMillis(1));
     }
 
     /**
@@ -164,12 +165,12 @@ public final class NodeTls implements AutoCloseable {
      * @throws IOException with the cause and the remedy, if either side rejects the other
      */
     public TlsConnection connect(Socket socket, boolean data, int millis) throws IOException {
-        Credentials own = now;
-        SSLEngine engine = own.members().createSSLEngine();
+        Credentials local = current;
+        SSLEngine engine = local.members().createSSLEngine();
         engine.setUseClientMode(true);
-        String[] protocol = {data ? DATA : REST};
+        String[] protocol = {data ? DATA : CONTROL};
         try {
-            return agree(own, engine, socket, socket.getInputStream(), protocol, millis);
+            return handshake(local, engine, socket, socket.getInputStream(), protocol, millis);
         } catch (EOFException | SocketException e) {
             throw new IOException(
                     "it closed the connection during the handshake: start that node with its certificate, too", e);
@@ -182,41 +183,41 @@ public final class NodeTls implements AutoCloseable {
      * @param in the socket's input, from its first byte
      */
     public TlsConnection accept(Socket socket, InputStream in, int millis) throws IOException {
-        Credentials own = now;
-        SSLEngine engine = own.members().createSSLEngine();
+        Credentials local = current;
+        SSLEngine engine = local.members().createSSLEngine();
         engine.setUseClientMode(false);
-        return agree(own, engine, socket, in, new String[] {DATA, REST}, millis);
+        return handshake(local, engine, socket, in, new String[] {DATA, CONTROL}, millis);
     }
 
-    private TlsConnection agree(
-            Credentials own, SSLEngine engine, Socket socket, InputStream in, String[] protocols, int millis)
+    private TlsConnection handshake(
+            Credentials local, SSLEngine engine, Socket socket, InputStream in, String[] protocols, int millis)
             throws IOException {
-        SSLParameters rules = engine.getSSLParameters();
-        rules.setProtocols(new String[] {"TLSv1.3"});
-        rules.setApplicationProtocols(protocols);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setProtocols(new String[] {"TLSv1.3"});
+        parameters.setApplicationProtocols(protocols);
         if (!engine.getUseClientMode()) {
-            rules.setNeedClientAuth(true);
+            parameters.setNeedClientAuth(true);
         }
-        engine.setSSLParameters(rules);
+        engine.setSSLParameters(parameters);
         TlsConnection connection = new TlsConnection(engine, socket, in);
         connection.handshake(millis);
-        letIn(connection, own);
+        authorize(connection, local);
         open.add(connection);
-        if (!own.equals(now)) {
-            endRefused(true); // the certificates changed meanwhile
+        if (!local.equals(current)) {
+            closeUnauthorized(true); // the certificates changed meanwhile
         }
         return connection;
     }
 
-    private void letIn(TlsConnection connection, Credentials own) throws IOException {
-        MemberTrust trust = Objects.requireNonNull(own.trust(), "a server for clients has no members");
+    private void authorize(TlsConnection connection, Credentials local) throws IOException {
+        MemberTrust trust = Objects.requireNonNull(local.trust(), "a server for clients has no members");
         try {
-            connection.belongsTo(trust.members(connection.chain(), connection.isOfClient()));
+            connection.setPeerNames(trust.verifyMember(connection.chain(), connection.isPeerClient()));
         } catch (CertificateException e) {
             throw new SSLHandshakeException(e.getMessage());
         }
-        if (connection.isOf(lockedOut)) {
-            throw new SSLHandshakeException("the certificate for " + connection.owner()
+        if (connection.identifies(lockedOut)) {
+            throw new SSLHandshakeException("the certificate for " + connection.peerNames()
                     + " is locked out: give that node a new id and a certificate for it, or remove the line"
                     + " that refuses it");
         }
@@ -228,15 +229,15 @@ public final class NodeTls implements AutoCloseable {
      *
      * @param all whether to verify all connections again, not only expired and locked-out ones
      */
-    private void endRefused(boolean all) {
+    private void closeUnauthorized(boolean all) {
         open.removeIf(connection -> !connection.isOpen());
         for (TlsConnection connection : open) {
             try {
-                if (all || connection.isExpired() || connection.isOf(lockedOut)) {
-                    letIn(connection, now);
+                if (all || connection.isExpired() || connection.identifies(lockedOut)) {
+                    authorize(connection, current);
                 }
             } catch (IOException e) {
-                LOG.info("closing the connection with {}: {}", connection.owner(), e.getMessage());
+                LOG.info("closing the connection with {}: {}", connection.peerNames(), e.getMessage());
                 connection.close();
             }
         }
@@ -252,44 +253,44 @@ public final class NodeTls implements AutoCloseable {
         } else if (!text.contains("fatal alert")) {
             return text;
         }
-        X509Certificate own = now.own();
+        X509Certificate local = current.leaf();
         return "it rejects the certificate of this node, which is signed by "
-                + own.getIssuerX500Principal().getName() + ", for " + MemberTrust.text(MemberName.of(own))
-                + " and valid until " + own.getNotAfter().toInstant() + " (" + text
+                + local.getIssuerX500Principal().getName() + ", for " + MemberTrust.text(MemberName.of(local))
+                + " and valid until " + local.getNotAfter().toInstant() + " (" + text
                 + "): see its log, and use certificates of one authority and cluster on all members";
     }
 
-    private void warn() {
+    private void warnIfExpiring() {
         long days = daysLeft();
-        if (days <= WARNING_DAYS && days != warnedAt) {
-            warnedAt = days;
+        if (days <= WARNING_DAYS && days != warnedDaysLeft) {
+            warnedDaysLeft = days;
             LOG.warn(
                     "the certificate of {} {} at {}: replace it; the new one is loaded without a restart",
                     tls,
                     days < 0 ? "expired" : "expires in " + days + " days,",
-                    now.expiresAt());
+                    current.expiresAt());
         }
     }
 
-    private void look() {
+    private void checkForChanges() {
         try {
-            warn();
-            endRefused(false);
-            Credentials next = tls.path() != null ? changed(new PemFiles(tls.path())) : changedByApplication();
+            warnIfExpiring();
+            closeUnauthorized(false);
+            Credentials next = tls.path() != null ? reloadFiles(new PemFiles(tls.path())) : reloadFromApplication();
             if (next != null) {
-                now = next;
-                endRefused(true);
+                current = next;
+                closeUnauthorized(true);
                 LOG.info("{}: reloaded, the certificate is valid for {} days", tls, daysLeft());
             }
-            refused = null;
-            refusals = 0;
+            lastError = null;
+            errorCount = 0;
         } catch (RuntimeException | Error e) { // catch everything, or the scheduled task would be cancelled
             // The first failure is not logged: the files may be being replaced right now.
-            String why = e instanceof IllegalStateException ? e.getMessage() : e.toString();
-            refusals = Objects.equals(refused, why) ? refusals + 1 : 1;
-            refused = why;
-            if (refusals == 2) {
-                LOG.error("the new certificates are rejected, and the old ones stay in use: {}", refused);
+            String error = e instanceof IllegalStateException ? e.getMessage() : e.toString();
+            errorCount = Objects.equals(lastError, error) ? errorCount + 1 : 1;
+            lastError = error;
+            if (errorCount == 2) {
+                LOG.error("the new certificates are rejected, and the old ones stay in use: {}", lastError);
             }
         }
     }
@@ -298,26 +299,26 @@ public final class NodeTls implements AutoCloseable {
      * Returns the new credentials, or null. Files count only once they are unchanged between two checks, because they
      * may still be being written.
      */
-    private @Nullable Credentials changed(PemFiles files) {
+    private @Nullable Credentials reloadFiles(PemFiles files) {
         Map<Path, byte[]> found = files.contents();
-        boolean settled = PemFiles.same(seen, found);
-        seen = found;
-        if (!settled || PemFiles.same(read, found)) {
+        boolean settled = PemFiles.same(lastContents, found);
+        lastContents = found;
+        if (!settled || PemFiles.same(loadedContents, found)) {
             return null;
         }
         Credentials next = ofFiles(files, found);
-        read = found;
+        loadedContents = found;
         return next;
     }
 
-    private @Nullable Credentials changedByApplication() {
+    private @Nullable Credentials reloadFromApplication() {
         SSLContext context = Objects.requireNonNull(tls.context()).get();
-        if (context == now.members()) {
+        if (context == current.members()) {
             return null;
         }
         Credentials next = ofApplication(context);
-        if (next.chain().equals(now.chain())) {
-            now = next; // many applications create a new context on each call
+        if (next.chain().equals(current.chain())) {
+            current = next; // many applications create a new context on each call
             return null;
         }
         return next;
@@ -333,33 +334,33 @@ public final class NodeTls implements AutoCloseable {
                 return new Credentials(TrialHandshake.ofServer(context), context, context, null);
             }
             List<X509Certificate> chain = TrialHandshake.ofMembers(context);
-            return accepted(new Credentials(chain, context, context, new MemberTrust(null, chain.get(0), member)));
+            return verifySelf(new Credentials(chain, context, context, new MemberTrust(null, chain.get(0), member)));
         } catch (SSLException | GeneralSecurityException e) {
             throw unusable(e);
         }
     }
 
     private Credentials ofFiles(PemFiles files, Map<Path, byte[]> contents) {
-        Credentials read = files.read(contents, member);
+        Credentials credentials = files.read(contents, member);
         try {
-            if (read.trust() != null) {
+            if (credentials.trust() != null) {
                 // This also warms up the handshake code. On a busy machine the first real handshake would time out.
-                TrialHandshake.ofMembers(read.members());
+                TrialHandshake.ofMembers(credentials.members());
             }
-            return accepted(read);
+            return verifySelf(credentials);
         } catch (CertificateException | SSLException e) {
             throw unusable(e);
         }
     }
 
     /** Verifies that peers with the same trust settings would accept this node. */
-    private static Credentials accepted(Credentials read) throws CertificateException {
-        if (read.trust() != null) {
-            X509Certificate[] chain = read.chain().toArray(X509Certificate[]::new);
-            read.trust().members(chain, true);
-            read.trust().members(chain, false);
+    private static Credentials verifySelf(Credentials credentials) throws CertificateException {
+        if (credentials.trust() != null) {
+            X509Certificate[] chain = credentials.chain().toArray(X509Certificate[]::new);
+            credentials.trust().verifyMember(chain, true);
+            credentials.trust().verifyMember(chain, false);
         }
-        return read;
+        return credentials;
     }
 
     private IllegalStateException unusable(Exception e) {
@@ -369,6 +370,6 @@ public final class NodeTls implements AutoCloseable {
     /** Stops watching the files. Existing contexts and connections keep working. */
     @Override
     public void close() {
-        looks.shutdownNow();
+        reloader.shutdownNow();
     }
 }

@@ -30,7 +30,7 @@ final class PemFiles {
     private static final String CERTIFICATE = "tls.crt";
     private static final String KEY = "tls.key";
     static final String AUTHORITIES = "ca.crt";
-    private static final int LARGEST = 1 << 20;
+    private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final Path path;
 
@@ -61,7 +61,7 @@ final class PemFiles {
 
     static byte[] bytes(Path file) {
         try {
-            if (Files.size(file) > LARGEST) {
+            if (Files.size(file) > MAX_FILE_BYTES) {
                 throw new IllegalStateException(file + " has over 1 MiB: this is not a file of keys and certificates");
             }
             return Files.readAllBytes(file);
@@ -103,9 +103,9 @@ final class PemFiles {
                     : files.stream()
                             .filter(file -> file.file().endsWith(AUTHORITIES))
                             .flatMap(file -> file.certificates().stream());
-            KeyManager[] own = {new OwnKey(keys.get(0), chain)};
+            KeyManager[] keyManagers = {new SingleKeyManager(keys.get(0), chain)};
             if (member == null) {
-                return new Credentials(chain, context(own), context(own), null);
+                return new Credentials(chain, context(keyManagers), context(keyManagers), null);
             }
             List<X509Certificate> authorities = trusted.toList();
             if (authorities.isEmpty()) {
@@ -114,7 +114,7 @@ final class PemFiles {
                         + "the certificate of the CA that signs those of all members");
             }
             MemberTrust trust = new MemberTrust(authorities(authorities), chain.get(0), member);
-            return new Credentials(chain, context(own, trust), context(own), trust);
+            return new Credentials(chain, context(keyManagers, trust), context(keyManagers), trust);
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(path + " cannot be used: " + e.getMessage(), e);
         }
@@ -125,7 +125,7 @@ final class PemFiles {
         var chain = new ArrayList<X509Certificate>();
         X509Certificate next = null;
         for (X509Certificate one : all) {
-            next = next == null && belongs(key, one) ? one : next;
+            next = next == null && matchesKey(key, one) ? one : next;
         }
         if (next == null) {
             throw new IllegalStateException(path + " has "
@@ -140,22 +140,22 @@ final class PemFiles {
         return List.copyOf(chain);
     }
 
-    private static boolean belongs(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
+    private static boolean matchesKey(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
         Signature signature = Signature.getInstance(
                 switch (key.getAlgorithm()) {
                     case "RSA" -> "SHA256withRSA";
                     case "EC" -> "SHA256withECDSA";
                     default -> "EdDSA";
                 });
-        byte[] anything = {1};
+        byte[] sample = {1};
         signature.initSign(key);
-        signature.update(anything);
+        signature.update(sample);
         byte[] signed = signature.sign();
         try {
             signature.initVerify(certificate.getPublicKey());
-            signature.update(anything);
+            signature.update(sample);
             return signature.verify(signed);
-        } catch (GeneralSecurityException ofAnotherKind) {
+        } catch (GeneralSecurityException differentAlgorithm) {
             return false;
         }
     }
@@ -167,7 +167,7 @@ final class PemFiles {
         try {
             certificate.verify(authority.getPublicKey());
             return true;
-        } catch (GeneralSecurityException anotherOfTheSameName) {
+        } catch (GeneralSecurityException differentKey) {
             return false;
         }
     }
@@ -184,9 +184,9 @@ final class PemFiles {
         return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 
-    private static SSLContext context(KeyManager[] own, TrustManager... trust) throws GeneralSecurityException {
+    private static SSLContext context(KeyManager[] keyManagers, TrustManager... trust) throws GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(own, trust, null);
+        context.init(keyManagers, trust, null);
         return context;
     }
 }

@@ -35,14 +35,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsConnection implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsConnection.class);
-    private static final int GATHER = 256 << 10;
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final int WRITE_BUFFER_BYTES = 256 << 10;
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     /**
      * Limits concurrent handshake computations, because unauthenticated peers can start handshakes at any rate and
      * would starve members of CPU. Never held while waiting for the network.
      */
-    private static final Semaphore COMPUTING =
+    private static final Semaphore HANDSHAKE_PERMITS =
             new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
 
     private final Socket socket;
@@ -71,7 +71,7 @@ public final class TlsConnection implements AutoCloseable {
         this.out = socket.getOutputStream();
         this.record = engine.getSession().getPacketBufferSize();
         // Only the connecting side sends much. Accepted connections are many, and may be unauthenticated.
-        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? GATHER + record : 2 * record)
+        this.sent = ByteBuffer.allocate(engine.getUseClientMode() ? WRITE_BUFFER_BYTES + record : 2 * record)
                 .flip();
         this.received = ByteBuffer.allocate((engine.getUseClientMode() ? 2 : 4) * record)
                 .flip();
@@ -86,8 +86,8 @@ public final class TlsConnection implements AutoCloseable {
             engine.beginHandshake();
             while (true) {
                 switch (engine.getHandshakeStatus()) {
-                    case NEED_TASK -> compute();
-                    case NEED_WRAP -> write(NOTHING);
+                    case NEED_TASK -> runDelegatedTasks();
+                    case NEED_WRAP -> write(EMPTY);
                     case NEED_UNWRAP, NEED_UNWRAP_AGAIN -> {
                         if (unwrap(decrypted.clear()).getStatus() == Status.BUFFER_UNDERFLOW) {
                             long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
@@ -105,31 +105,31 @@ public final class TlsConnection implements AutoCloseable {
                 }
             }
         } catch (SSLException e) {
-            tellWhy();
+            sendAlert();
             throw e;
         } catch (SocketTimeoutException e) {
             throw new SocketTimeoutException("no TLS handshake within " + millis + " ms");
         }
     }
 
-    private void compute() {
+    private void runDelegatedTasks() {
         Runnable task = engine.getDelegatedTask();
         while (task != null) {
-            COMPUTING.acquireUninterruptibly();
+            HANDSHAKE_PERMITS.acquireUninterruptibly();
             try {
                 task.run();
             } finally {
-                COMPUTING.release();
+                HANDSHAKE_PERMITS.release();
             }
             task = engine.getDelegatedTask();
         }
     }
 
     /** Sends the alert that the engine has ready after an error. */
-    private void tellWhy() {
+    private void sendAlert() {
         try {
             while (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-                write(NOTHING);
+                write(EMPTY);
             }
         } catch (IOException gone) {
             // the peer has gone, and gets no alert
@@ -148,15 +148,15 @@ public final class TlsConnection implements AutoCloseable {
         received.compact();
         try {
             SocketChannel channel = nonBlocking();
-            int came = channel == null
+            int count = channel == null
                     ? in.read(received.array(), received.position(), received.remaining())
                     : channel.read(received.slice());
-            if (came < 0) {
+            if (count < 0) {
                 throw new EOFException("the peer closed the connection");
-            } else if (came == 0 && channel != null) {
+            } else if (count == 0 && channel != null) {
                 throw new SocketTimeoutException("no data available");
             }
-            received.position(received.position() + came);
+            received.position(received.position() + count);
         } finally {
             received.flip();
         }
@@ -174,11 +174,11 @@ public final class TlsConnection implements AutoCloseable {
     }
 
     /** Whether the peer is the TLS client. */
-    boolean isOfClient() {
+    boolean isPeerClient() {
         return !engine.getUseClientMode();
     }
 
-    void belongsTo(List<MemberName> names) {
+    void setPeerNames(List<MemberName> names) {
         members = names;
     }
 
@@ -189,23 +189,23 @@ public final class TlsConnection implements AutoCloseable {
     }
 
     /** Whether the peer's certificate belongs to this member. */
-    public boolean isOf(String id) {
-        return members.stream().anyMatch(name -> name.is(id));
+    public boolean identifies(String id) {
+        return members.stream().anyMatch(name -> name.matches(id));
     }
 
-    boolean isOf(Predicate<String> ids) {
+    boolean identifies(Predicate<String> ids) {
         return members.stream().anyMatch(name -> ids.test(name.id()));
     }
 
     /** Returns the names in the peer's certificate, for display. */
-    public String owner() {
+    public String peerNames() {
         return MemberTrust.text(members);
     }
 
     /** Returns the negotiated ALPN protocol; empty if there is none. */
     public String protocol() {
-        String agreed = engine.getApplicationProtocol();
-        return agreed == null ? "" : agreed;
+        String negotiated = engine.getApplicationProtocol();
+        return negotiated == null ? "" : negotiated;
     }
 
     public boolean isOpen() {
@@ -293,20 +293,20 @@ public final class TlsConnection implements AutoCloseable {
             if (length == 0) {
                 return 0;
             }
-            int got = 0;
-            while (got == 0) {
+            int count = 0;
+            while (count == 0) {
                 if (decrypted.hasRemaining()) {
-                    got = Math.min(length, decrypted.remaining());
-                    decrypted.get(to, from, got);
+                    count = Math.min(length, decrypted.remaining());
+                    decrypted.get(to, from, count);
                 } else {
                     try {
-                        got = decrypt(ByteBuffer.wrap(to, from, length));
+                        count = decrypt(ByteBuffer.wrap(to, from, length));
                     } catch (EOFException end) {
                         return -1;
                     }
                 }
             }
-            return got;
+            return count;
         }
 
         /** Decrypts the buffered records, directly into the caller's array while whole records fit. */
@@ -321,10 +321,10 @@ public final class TlsConnection implements AutoCloseable {
                 result = engine.unwrap(received, to); // at the end of the stream, the next read detects that again
             }
             if (result.getHandshakeStatus() == HandshakeStatus.NEED_TASK) {
-                compute();
+                runDelegatedTasks();
             }
             if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-                write(NOTHING); // a key update needs a response
+                write(EMPTY); // a key update needs a response
             }
             if (result.getStatus() == Status.BUFFER_UNDERFLOW && to.position() == from) {
                 fill();

@@ -28,18 +28,18 @@ final class TrialHandshake {
 
     /** Returns the certificates that the context presents to clients, without verifying them. */
     static List<X509Certificate> ofServer(SSLContext context) throws GeneralSecurityException, SSLException {
-        SSLContext anybody = SSLContext.getInstance("TLS");
-        anybody.init(null, new TrustManager[] {new TrustsAll()}, null);
-        return certificates(anybody, context, false);
+        SSLContext trustAll = SSLContext.getInstance("TLS");
+        trustAll.init(null, new TrustManager[] {new TrustsAll()}, null);
+        return certificates(trustAll, context, false);
     }
 
-    private static List<X509Certificate> certificates(SSLContext of, SSLContext with, boolean both)
-            throws SSLException {
-        SSLEngine client = of.createSSLEngine("rehearsal", 1);
+    private static List<X509Certificate> certificates(
+            SSLContext clientContext, SSLContext serverContext, boolean mutual) throws SSLException {
+        SSLEngine client = clientContext.createSSLEngine("rehearsal", 1);
         client.setUseClientMode(true);
-        SSLEngine server = with.createSSLEngine();
+        SSLEngine server = serverContext.createSSLEngine();
         server.setUseClientMode(false);
-        server.setNeedClientAuth(both);
+        server.setNeedClientAuth(mutual);
         ByteBuffer toServer = buffer(client);
         ByteBuffer toClient = buffer(client);
         for (int i = 0; i < ROUNDS && !(isDone(client) && isDone(server)); i++) {
@@ -64,19 +64,19 @@ final class TrialHandshake {
 
     /** Reads the pending input, runs the delegated tasks, and writes the response. */
     private static void step(SSLEngine engine, ByteBuffer in, ByteBuffer out) throws SSLException {
-        ByteBuffer nothing = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize());
-        boolean moved = true;
-        while (moved) {
+        ByteBuffer discarded = ByteBuffer.allocate(engine.getSession().getApplicationBufferSize());
+        boolean progressed = true;
+        while (progressed) {
             Runnable task = engine.getDelegatedTask();
             if (task != null) {
                 task.run();
             } else if (engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
                     || (!isDone(engine) && !in.hasRemaining())) {
                 out.compact();
-                moved = engine.wrap(ByteBuffer.allocate(0), out).bytesProduced() > 0;
+                progressed = engine.wrap(ByteBuffer.allocate(0), out).bytesProduced() > 0;
                 out.flip();
             } else {
-                moved = in.hasRemaining() && engine.unwrap(in, nothing).bytesConsumed() > 0;
+                progressed = in.hasRemaining() && engine.unwrap(in, discarded).bytesConsumed() > 0;
             }
         }
     }

@@ -15,8 +15,8 @@
  * </ul>
  *
  * <p>Invariants: {@code NodeTls} only uses credentials that were validated as a whole, so a bad file changes nothing
- * ({@code ClusterOverTlsTest}); peers without a member's certificate are rejected ({@code StrangersAtTheRaftPortTest});
- * and a member cannot impersonate another ({@code OthersNamesTest}).
+ * ({@code ClusterOverTlsTest}); peers without a member's certificate are rejected ({@code RaftPortAuthenticationTest});
+ * and a member cannot impersonate another ({@code PeerImpersonationTest}).
  */
 @NullMarked
 package io.raftqueue.internal.tls;

@@ -8,8 +8,8 @@ public final class MalformedBytesException extends IllegalArgumentException {
 
     private final int offset;
 
-    MalformedBytesException(String what, int offset, int length, String why, @Nullable Throwable cause) {
-        super("malformed " + what + ": " + why + " at byte " + offset + " of " + length, cause);
+    MalformedBytesException(String formatName, int offset, int length, String reason, @Nullable Throwable cause) {
+        super("malformed " + formatName + ": " + reason + " at byte " + offset + " of " + length, cause);
         this.offset = offset;
     }
 

@@ -12,36 +12,36 @@ import org.jspecify.annotations.Nullable;
  * against the available bytes. Any other input causes a {@link MalformedBytesException}.
  */
 public final class WireReader {
-    private final String what;
+    private final String formatName;
     private final byte[] bytes;
     private int position;
     private int limit;
 
     /** Creates a reader of all of {@code bytes}. Exceptions refer to the input as {@code formatName}. */
-    public WireReader(String what, byte[] bytes) {
-        this(what, bytes, 0, bytes.length);
+    public WireReader(String formatName, byte[] bytes) {
+        this(formatName, bytes, 0, bytes.length);
     }
 
-    public WireReader(String what, byte[] bytes, int from, int to) {
-        this.what = what;
+    public WireReader(String formatName, byte[] bytes, int from, int to) {
+        this.formatName = formatName;
         this.bytes = bytes;
         this.position = from;
         this.limit = to;
     }
 
-    public MalformedBytesException malformed(String why) {
-        return malformed(why, null);
+    public MalformedBytesException malformed(String reason) {
+        return malformed(reason, null);
     }
 
     /** Returns an exception for bytes that decoded to an invalid value, as described by {@code cause}. */
     public MalformedBytesException malformed(IllegalArgumentException cause) {
-        return cause instanceof MalformedBytesException itself
-                ? itself
+        return cause instanceof MalformedBytesException malformedCause
+                ? malformedCause
                 : malformed(String.valueOf(cause.getMessage()), cause);
     }
 
-    private MalformedBytesException malformed(String why, @Nullable Throwable cause) {
-        return new MalformedBytesException(what, position, bytes.length, why, cause);
+    private MalformedBytesException malformed(String reason, @Nullable Throwable cause) {
+        return new MalformedBytesException(formatName, position, bytes.length, reason, cause);
     }
 
     public int position() {
@@ -65,7 +65,7 @@ public final class WireReader {
     }
 
     public int getByte() {
-        need(1);
+        require(1);
         return bytes[position++] & 0xFF;
     }
 
@@ -82,13 +82,13 @@ public final class WireReader {
     }
 
     public int getInt() {
-        need(4);
+        require(4);
         position += 4;
         return intAt(position - 4);
     }
 
     public long getLong() {
-        need(8);
+        require(8);
         long value = 0;
         for (int i = 0; i < 8; i++) {
             value = (value << 8) | (bytes[position++] & 0xFF);
@@ -103,7 +103,7 @@ public final class WireReader {
     public long getVarint() {
         long value = 0;
         for (int shift = 0; ; shift += 7) {
-            need(1);
+            require(1);
             byte b = bytes[position++];
             value |= (long) (b & 0x7F) << shift;
             if (b >= 0) {
@@ -189,7 +189,7 @@ public final class WireReader {
     }
 
     public void skip(int count) {
-        need(count);
+        require(count);
         position += count;
     }
 
@@ -219,7 +219,7 @@ public final class WireReader {
         return new String(bytes, start, length, StandardCharsets.ISO_8859_1);
     }
 
-    private void need(int count) {
+    private void require(int count) {
         if (count > limit - position) {
             throw malformed("ends too early: " + count + " bytes wanted, " + remaining() + " left");
         }

@@ -11,33 +11,33 @@ import org.jspecify.annotations.Nullable;
  * prefixed with their length in bytes.
  */
 public final class WireWriter {
-    private static final int PIECE = 8 << 10;
+    private static final int CHUNK_SIZE = 8 << 10;
 
     /** Receives the output in chunks. */
-    public interface Pieces {
+    public interface ChunkSink {
         /** Accepts the first {@code count} bytes as the next chunk. The array is reused afterwards. */
-        void next(byte[] bytes, int count);
+        void accept(byte[] bytes, int count);
     }
 
     private byte[] bytes;
     private int size;
-    private final @Nullable Pieces pieces;
+    private final @Nullable ChunkSink sink;
 
     /** @param capacity the expected number of bytes; if it is exact, nothing is copied */
     public WireWriter(int capacity) {
         this(capacity, null);
     }
 
-    private WireWriter(int capacity, @Nullable Pieces pieces) {
+    private WireWriter(int capacity, @Nullable ChunkSink sink) {
         this.bytes = new byte[capacity];
-        this.pieces = pieces;
+        this.sink = sink;
     }
 
     /** Streams the output of {@code content} to the sink, holding at most one chunk in memory. */
-    public static void inPieces(Consumer<WireWriter> content, Pieces pieces) {
-        WireWriter out = new WireWriter(PIECE, pieces);
+    public static void writeChunked(Consumer<WireWriter> content, ChunkSink sink) {
+        WireWriter out = new WireWriter(CHUNK_SIZE, sink);
         content.accept(out);
-        pieces.next(out.bytes, out.size);
+        sink.accept(out.bytes, out.size);
     }
 
     public static int varintSize(long value) {
@@ -179,8 +179,8 @@ public final class WireWriter {
     }
 
     private void ensure(int more) {
-        if (pieces != null && bytes.length - size < more) {
-            pieces.next(bytes, size);
+        if (sink != null && bytes.length - size < more) {
+            sink.accept(bytes, size);
             size = 0;
         }
         if (bytes.length - size < more) {

@@ -37,7 +37,7 @@ class AccessFileTest {
     }
 
     @Test
-    void aClientMayDoWhatItsRolesAndQueuesSay() {
+    void clientIsLimitedToItsRolesAndQueues() {
         Client client = client(list("shop " + HASH + " send,receive orders*,mails"), "rq_shop");
         assertThat(client.name()).isEqualTo("shop");
         assertThat(client.may(ClientRole.SEND, "orders-2")).isTrue();
@@ -49,7 +49,7 @@ class AccessFileTest {
     }
 
     @Test
-    void anAdminMayDoAllOfItsQueues() {
+    void adminHasAllRolesOnItsQueues() {
         Client everywhere = client(list("ops " + HASH + " admin"), "rq_shop");
         Client orders = client(list("ops " + HASH + " admin orders"), "rq_shop");
         for (ClientRole role : ClientRole.values()) {
@@ -86,13 +86,13 @@ class AccessFileTest {
         "orders, orders2, false",
         "o**, o, true"
     })
-    void aStarStandsForAnyCharacters(String pattern, String queue, boolean matches) {
+    void starMatchesAnyCharacters(String pattern, String queue, boolean matches) {
         Client client = client(list("shop " + HASH + " send " + pattern), "rq_shop");
         assertThat(client.may(ClientRole.SEND, queue)).isEqualTo(matches);
     }
 
     @Test
-    void aFileIsReadAsEditorsWriteIt() {
+    void toleratesBomWhitespaceAndCase() {
         AccessList plain = list("shop " + HASH + " send,receive\nnode04 refused\n");
         AccessList edited = list("\ufeff# clients\r\n\r\n  node04\tREFUSED  # lost in May\r\nshop\u00a0\t"
                 + HASH.toUpperCase(java.util.Locale.ROOT) + " Receive , send *");
@@ -104,7 +104,7 @@ class AccessFileTest {
     }
 
     @Test
-    void aRefusedClientHasNoTokenAnyMore() {
+    void refusedClientLosesItsTokens() {
         assertThat(list("shop " + HASH + " send\nshop refused").client("rq_shop"))
                 .isNull();
     }
@@ -127,17 +127,17 @@ class AccessFileTest {
                 "shop HASH send rate=0/s | such as 100/s",
                 "mail HASH send | client mail has the token of client shop",
             })
-    void aBadLineIsNamedWithCauseAndCure(String line, String why) {
+    void invalidLineIsReportedWithCauseAndRemedy(String line, String expected) {
         String first = line.startsWith("mail") ? "shop " + HASH + " send\n" : "# clients\n";
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> list(first + line.replace("HASH", HASH)))
                 .withMessageStartingWith("line 2: ")
-                .withMessageContaining(why.replace("HASH", HASH))
+                .withMessageContaining(expected.replace("HASH", HASH))
                 .withMessageNotContaining("rq_shop");
     }
 
     @Test
-    void aFileInAnotherEncodingIsRefused() {
+    void otherEncodingsAreRejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> AccessList.parse("\ufeffshop".getBytes(StandardCharsets.UTF_16LE)))
                 .withMessageContaining("UTF-16");
@@ -147,7 +147,7 @@ class AccessFileTest {
     }
 
     @Test
-    void aTokenIsAddedAndAllElseStays() throws IOException {
+    void addingTokenPreservesContents() throws IOException {
         Path file = directory.resolve("access.txt");
         String first = AccessFile.addToken(file, "shop", List.of("send", "orders*", "rate=10/s"));
         assertThat(file).hasContent("shop sha256:" + Token.hash(first) + " send orders* rate=10/s\n");
@@ -160,7 +160,7 @@ class AccessFileTest {
     }
 
     @Test
-    void tokensThatAreAddedAtOnceAreAllKept() {
+    void concurrentlyAddedTokensAreAllKept() {
         Path file = directory.resolve("access.txt");
         List<String> tokens = IntStream.range(0, 40)
                 .parallel()
@@ -183,7 +183,7 @@ class AccessFileTest {
     }
 
     @Test
-    void aWrongTokenCommandChangesNothing() throws IOException {
+    void invalidTokenCommandChangesNothing() throws IOException {
         Path file = directory.resolve("access.txt");
         assertThatThrownBy(() -> AccessFile.addToken(file, "shop", List.of("sned")))
                 .hasMessageContaining("role \"sned\" is unknown");
@@ -198,31 +198,31 @@ class AccessFileTest {
     }
 
     @Test
-    void aNewContentIsTakenOnceItStoodStillAndABadOneNever() throws IOException {
+    void reloadAppliesOnlyStableValidContents() throws IOException {
         Path file = directory.resolve("access.txt");
         Files.writeString(file, "shop " + HASH + " send\n");
         var current = new CurrentAccess(file);
-        assertThat(current.look()).isFalse();
+        assertThat(current.reload()).isFalse();
 
         Files.writeString(file, "");
-        assertThat(current.look()).isFalse();
+        assertThat(current.reload()).isFalse();
         assertThat(current.list().client("rq_shop")).isNotNull();
         Files.writeString(file, "shop " + HASH + " send\nnode04 refused\n");
-        assertThat(current.look()).isFalse();
-        assertThat(current.look()).isTrue();
+        assertThat(current.reload()).isFalse();
+        assertThat(current.reload()).isTrue();
         assertThat(current.refuses("node04")).isTrue();
 
         Files.writeString(file, "shop\n");
-        assertThat(current.look()).isFalse();
-        assertThat(current.look()).isFalse();
+        assertThat(current.reload()).isFalse();
+        assertThat(current.reload()).isFalse();
         Files.delete(file);
-        assertThat(current.look()).isFalse();
+        assertThat(current.reload()).isFalse();
         assertThat(current.list().client("rq_shop")).isNotNull();
 
-        for (String nothing : List.of("", "\n")) { // as after a copy on a full disk, or a script with an empty variable
-            Files.writeString(file, nothing);
-            assertThat(current.look()).isFalse();
-            assertThat(current.look()).isFalse();
+        for (String blank : List.of("", "\n")) { // as after a copy on a full disk, or a script with an empty variable
+            Files.writeString(file, blank);
+            assertThat(current.reload()).isFalse();
+            assertThat(current.reload()).isFalse();
             assertThat(current.list().client("rq_shop")).isNotNull();
         }
         Files.delete(file);
@@ -230,8 +230,8 @@ class AccessFileTest {
         Path swapped = directory.resolve("swapped.txt");
         Files.writeString(swapped, "# nobody\n");
         Files.createSymbolicLink(file, swapped);
-        assertThat(current.look()).isFalse();
-        assertThat(current.look()).isTrue();
+        assertThat(current.reload()).isFalse();
+        assertThat(current.reload()).isTrue();
         assertThat(current.list().client("rq_shop")).isNull();
     }
 

@@ -6,7 +6,7 @@ import java.util.random.RandomGenerator;
 
 /** Adds, promotes, removes and wipes servers, but never so that a correct Raft would lose its quorum permanently. */
 final class Administrator {
-    private static final int MOST_SERVERS = 6;
+    private static final int MAX_SERVERS = 6;
     private final SimulatedCluster cluster;
     private final RandomGenerator random;
     private boolean wipedOnce;
@@ -27,19 +27,19 @@ final class Administrator {
             return;
         }
         SimulatedServer leader = leaders.get(random.nextInt(leaders.size()));
-        Configuration next = nextOf(leader);
+        Configuration next = nextConfiguration(leader);
         if (next != null) {
             try {
                 long index = leader.consensus.changeConfiguration(next, random.nextInt(4) == 0, leader.now());
                 leader.dirty = true;
                 cluster.log(() -> leader.name() + " proposes configuration " + index);
-            } catch (ConfigurationRefusedException e) {
+            } catch (ConfigurationRejectedException e) {
                 cluster.log(() -> leader.name() + " rejects a change: " + e.reason());
             }
         }
     }
 
-    private Configuration nextOf(SimulatedServer leader) {
+    private Configuration nextConfiguration(SimulatedServer leader) {
         Configuration c = leader.consensus.configuration();
         List<Configuration> choices = new ArrayList<>();
         Member lost = null;
@@ -66,7 +66,7 @@ final class Administrator {
                 choices.add(c.with(s.member.asLearner()));
             }
         }
-        if (cluster.servers.size() < MOST_SERVERS && random.nextInt(3) == 0) {
+        if (cluster.servers.size() < MAX_SERVERS && random.nextInt(3) == 0) {
             SimulatedServer joiner = cluster.addServer();
             return c.with(joiner.member.asLearner());
         }

@@ -24,7 +24,7 @@ final class Campaign {
     static Campaign run(
             long firstSeed, int schedules, Predicate<Schedule.Outcome> bad, LongFunction<Schedule> schedule) {
         Campaign c = new Campaign();
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (long seed = firstSeed; seed < firstSeed + schedules; seed++) {
             Schedule.Outcome o = schedule.apply(seed).run();
             c.schedules++;
@@ -38,7 +38,7 @@ final class Campaign {
                 break;
             }
         }
-        c.nanos = System.nanoTime() - began;
+        c.nanos = System.nanoTime() - startNanos;
         return c;
     }
 
@@ -46,7 +46,7 @@ final class Campaign {
     static String replay(Schedule schedule) {
         schedule.cluster.tracing = true;
         Schedule.Outcome o = schedule.run();
-        return "seed " + o.seed() + ": " + o.verdicts() + "\n" + String.join("\n", schedule.cluster.trace);
+        return "seed " + o.seed() + ": " + o.violations() + "\n" + String.join("\n", schedule.cluster.trace);
     }
 
     String summary() {
@@ -65,7 +65,7 @@ final class Campaign {
                 failures.isEmpty()
                         ? ""
                         : ", first: seed " + failures.get(0).seed() + " "
-                                + failures.get(0).verdicts());
+                                + failures.get(0).violations());
     }
 
     public static void main(String[] args) {
@@ -73,7 +73,7 @@ final class Campaign {
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
         int voters = args.length > 2 ? Integer.parseInt(args[2]) : 3;
         Campaign c = run(
-                first, schedules, o -> !o.verdicts().isEmpty(), seed -> new Schedule(seed, voters, new RaftRules()));
+                first, schedules, o -> !o.violations().isEmpty(), seed -> new Schedule(seed, voters, new RaftRules()));
         System.out.println(c.summary());
         for (Schedule.Outcome o : c.failures) {
             System.out.println(replay(new Schedule(o.seed(), voters, new RaftRules())));

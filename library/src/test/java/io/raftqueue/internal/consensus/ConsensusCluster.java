@@ -1,7 +1,7 @@
 package io.raftqueue.internal.consensus;
 
 import io.raftqueue.stock.EngineCluster;
-import io.raftqueue.stock.Promises;
+import io.raftqueue.stock.RaftSafetyChecker;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -14,18 +14,18 @@ public final class ConsensusCluster implements EngineCluster {
     private record Read(int server, int start, long id, long called) {}
 
     private final SimulatedCluster cluster;
-    private final Promises promises = new Promises();
+    private final RaftSafetyChecker promises = new RaftSafetyChecker();
     private final List<List<Long>> values = new ArrayList<>();
     private final List<Write> writes = new ArrayList<>();
     private final List<Read> reads = new ArrayList<>();
-    private final long[] looked;
+    private final long[] observedIndex;
     private final int[] starts;
 
     /** Creates and starts a cluster of {@code size} voters. */
     public ConsensusCluster(long seed, int size) {
         cluster = new SimulatedCluster(seed, new RaftRules(), SimulatedCluster.smallOptions());
         cluster.bootstrap(size);
-        looked = new long[size];
+        observedIndex = new long[size];
         starts = new int[size];
         Arrays.fill(starts, 1);
         for (int i = 0; i < size; i++) {
@@ -35,11 +35,11 @@ public final class ConsensusCluster implements EngineCluster {
 
     @Override
     public int size() {
-        return looked.length;
+        return observedIndex.length;
     }
 
     @Override
-    public Promises promises() {
+    public RaftSafetyChecker checker() {
         return promises;
     }
 
@@ -50,7 +50,7 @@ public final class ConsensusCluster implements EngineCluster {
     @Override
     public boolean deliver(int from, int to) {
         boolean delivered = cluster.deliverOne(from, to);
-        look(to);
+        observe(to);
         return delivered;
     }
 
@@ -63,7 +63,7 @@ public final class ConsensusCluster implements EngineCluster {
         s.sync();
         boolean worked = s.dirty;
         s.flush();
-        look(i);
+        observe(i);
         return worked;
     }
 
@@ -72,17 +72,17 @@ public final class ConsensusCluster implements EngineCluster {
         cluster.now += 100 * SimulatedCluster.MILLI;
         if (server(i).up) {
             server(i).tick();
-            look(i);
+            observe(i);
         }
     }
 
     @Override
-    public boolean notice(int i) {
+    public boolean deliverView(int i) {
         return false;
     }
 
     @Override
-    public void provokeElection(int i) {
+    public void triggerElection(int i) {
         for (SimulatedServer leader : cluster.servers) {
             boolean possible = leader.leads() && leader.consensus.serving() && leader != server(i);
             if (possible) {
@@ -116,12 +116,12 @@ public final class ConsensusCluster implements EngineCluster {
 
     @Override
     public void read(int i) {
-        long called = promises.readCalled();
+        long called = promises.onReadStarted();
         reads.add(new Read(i, starts[i], cluster.read(server(i)), called));
     }
 
     /** Records what the server has applied, responded to and won since the last call. */
-    private void look(int i) {
+    private void observe(int i) {
         SimulatedServer s = server(i);
         if (!s.up) {
             return;
@@ -130,7 +130,7 @@ public final class ConsensusCluster implements EngineCluster {
         if (s.leads()) {
             promises.leads(name, s.consensus.term());
         }
-        for (long index = looked[i] + 1; index <= s.applied; index++) {
+        for (long index = observedIndex[i] + 1; index <= s.applied; index++) {
             Entry e = s.storage.entry(index);
             if (!e.internal()) {
                 long value = ByteBuffer.wrap(e.payload()).getLong(9);
@@ -138,17 +138,17 @@ public final class ConsensusCluster implements EngineCluster {
                 promises.applied(name, values.get(i).size(), value);
             }
         }
-        looked[i] = s.applied;
+        observedIndex[i] = s.applied;
         writes.removeIf(w -> w.server() == i && (w.start() != starts[i] || answered(s, w)));
         reads.removeIf(r -> {
-            boolean answered = r.start() == starts[i] && cluster.readAnswered(r.id());
+            boolean answered = r.start() == starts[i] && cluster.isReadServed(r.id());
             if (r.server() == i && answered) {
-                promises.readAnswered(r.called(), values.get(i).size());
+                promises.onReadCompleted(r.called(), values.get(i).size());
             }
             return r.server() == i && (answered || r.start() != starts[i]);
         });
-        cluster.checks.verdicts.forEach(promises::wrong);
-        cluster.checks.verdicts.clear();
+        cluster.checks.violations.forEach(promises::addViolation);
+        cluster.checks.violations.clear();
     }
 
     private boolean answered(SimulatedServer s, Write w) {
@@ -182,10 +182,10 @@ public final class ConsensusCluster implements EngineCluster {
     @Override
     public void start(int i) {
         starts[i]++;
-        looked[i] = 0;
+        observedIndex[i] = 0;
         values.get(i).clear();
         server(i).start();
-        look(i);
+        observe(i);
     }
 
     @Override

@@ -32,17 +32,17 @@ public final class ConsensusFuzzTargets {
                         List.of(
                                 configuration,
                                 InternalEntryCodec.noOp(),
-                                InternalEntryCodec.calendar(7, false),
-                                InternalEntryCodec.calendar(7, true)),
+                                InternalEntryCodec.wallClockNoOp(7, false),
+                                InternalEntryCodec.wallClockNoOp(7, true)),
                         ConsensusFuzzTargets::internalEntry,
                         IllegalArgumentException.class));
     }
 
     private static byte[] internalEntry(byte[] bytes) {
         Configuration configuration = InternalEntryCodec.decode(bytes);
-        if (InternalEntryCodec.calendarAhead(bytes) >= 0) {
-            return InternalEntryCodec.calendar(
-                    InternalEntryCodec.calendarAhead(bytes), InternalEntryCodec.restored(bytes));
+        if (InternalEntryCodec.wallClockOffset(bytes) >= 0) {
+            return InternalEntryCodec.wallClockNoOp(
+                    InternalEntryCodec.wallClockOffset(bytes), InternalEntryCodec.marksRestore(bytes));
         }
         return configuration == null ? InternalEntryCodec.noOp() : InternalEntryCodec.encode(configuration);
     }

@@ -9,17 +9,17 @@ public final class ConsensusProofs {
 
     /** Returns the scenarios for a row of that table. */
     public static List<Proof> of(String row) {
-        return Story.all().stream()
-                .filter(story -> story.row().equals(row))
+        return RaftScenario.all().stream()
+                .filter(scenario -> scenario.row().equals(row))
                 .map(ConsensusProofs::proof)
                 .toList();
     }
 
-    private static Proof proof(Story story) {
-        return Proof.of("scenario: " + story.tells(), () -> {
-            String wrong = story.play(new RaftRules());
-            if (wrong != null) {
-                throw new AssertionError(wrong);
+    private static Proof proof(RaftScenario scenario) {
+        return Proof.of("scenario: " + scenario.description(), () -> {
+            String failure = scenario.run(new RaftRules());
+            if (failure != null) {
+                throw new AssertionError(failure);
             }
         });
     }

@@ -80,7 +80,7 @@ public enum Mutant {
             return false;
         }
     }),
-    DESERTS_WHEN_REMOVED("4.2.2", new RaftRules() {
+    STOPS_CAMPAIGNING_WHEN_REMOVED("4.2.2", new RaftRules() {
         @Override
         boolean removedCampaignUntilCommitted() {
             return false;
@@ -92,7 +92,7 @@ public enum Mutant {
             return false;
         }
     }),
-    KEEPS_ITS_MAJORITY_AFTER_A_SNAPSHOT("E10", new RaftRules() {
+    IGNORES_SNAPSHOT_CONFIGURATION("E10", new RaftRules() {
         @Override
         boolean adoptsSnapshotConfiguration() {
             return false;
@@ -104,15 +104,15 @@ public enum Mutant {
             return false;
         }
     }),
-    TAKES_MESSAGES_FOR_ITS_FORMER_INCARNATION("E13", new RaftRules() {
+    ACCEPTS_MESSAGES_FOR_PREVIOUS_INCARNATION("E13", new RaftRules() {
         @Override
         boolean checksIncarnation() {
             return false;
         }
     }),
-    LETS_STALE_LEADERS_IN_THE_DARK("E7", new RaftRules() {
+    NEVER_RESPONDS_TO_STALE_LEADERS("E7", new RaftRules() {
         @Override
-        boolean answersStaleTerms() {
+        boolean respondsToStaleTerms() {
             return false;
         }
     }),
@@ -122,19 +122,19 @@ public enum Mutant {
             return false;
         }
     }),
-    LEADS_ON_ALONE("step-down", new RaftRules() {
+    LEADS_WITHOUT_QUORUM("step-down", new RaftRules() {
         @Override
-        boolean stepsDownWhenAlone() {
+        boolean checksQuorum() {
             return false;
         }
     }),
-    DISTURBS_LIVE_LEADERS("E6", new RaftRules() {
+    DISRUPTS_LIVE_LEADERS("E6", new RaftRules() {
         @Override
         boolean sticksToLiveLeader() {
             return false;
         }
     }),
-    HEARS_OTHER_CLUSTERS("E12", new RaftRules() {
+    ACCEPTS_OTHER_CLUSTERS("E12", new RaftRules() {
         @Override
         boolean checksCluster() {
             return false;
@@ -196,11 +196,11 @@ public enum Mutant {
 
     /** Returns the first scenario that catches this mutant, with the reason, or null if none does. */
     @Nullable
-    public String caughtByStory() {
-        for (Story story : Story.all()) {
-            String wrong = story.play(rules);
-            if (wrong != null) {
-                return story + " | " + wrong;
+    public String caughtByScenario() {
+        for (RaftScenario scenario : RaftScenario.all()) {
+            String failure = scenario.run(rules);
+            if (failure != null) {
+                return scenario + " | " + failure;
             }
         }
         return null;
@@ -208,33 +208,33 @@ public enum Mutant {
 
     /** Returns the first schedule that catches this mutant with a safety violation, or null if none does. */
     @Nullable
-    String caughtBySchedule(long firstSeed, int most) {
-        Campaign c = Campaign.run(firstSeed, most, Mutant::unsafe, seed -> new Schedule(seed, 3, rules));
+    String caughtBySchedule(long firstSeed, int maxSchedules) {
+        Campaign c = Campaign.run(firstSeed, maxSchedules, Mutant::unsafe, seed -> new Schedule(seed, 3, rules));
         List<Schedule.Outcome> failures = c.failures;
         return failures.isEmpty()
                 ? null
-                : "after " + c.schedules + " | " + failures.get(0).verdicts().get(0);
+                : "after " + c.schedules + " | " + failures.get(0).violations().get(0);
     }
 
     /** Whether safety was violated. A stalled cluster, a crash or a timeout does not count. */
     private static boolean unsafe(Schedule.Outcome o) {
-        return o.verdicts().stream().anyMatch(v -> !v.startsWith("stuck") && !v.startsWith("a server stopped"));
+        return o.violations().stream().anyMatch(v -> !v.startsWith("stuck") && !v.startsWith("a server stopped"));
     }
 
     /** Takes the maximum number of schedules per mutant, and the first seed. */
     public static void main(String[] args) {
-        int most = args.length > 0 ? Integer.parseInt(args[0]) : 200_000;
+        int maxSchedules = args.length > 0 ? Integer.parseInt(args[0]) : 200_000;
         long first = args.length > 1 ? Long.parseLong(args[1]) : 1;
         for (Mutant m : values()) {
-            System.out.println(m.tell(most, first));
+            System.out.println(m.report(maxSchedules, first));
         }
     }
 
     /** Returns one row of the report. */
-    String tell(int most, long firstSeed) {
-        String schedule = caughtBySchedule(firstSeed, most);
+    String report(int maxSchedules, long firstSeed) {
+        String schedule = caughtBySchedule(firstSeed, maxSchedules);
         return String.format(
                 "%-42s %-9s campaign: %s%n%-52s scenario: %s",
-                this, row, schedule == null ? "not within " + most : schedule, "", caughtByStory());
+                this, row, schedule == null ? "not within " + maxSchedules : schedule, "", caughtByScenario());
     }
 }

@@ -19,8 +19,8 @@ class MutantsTest {
     @EnumSource(Mutant.class)
     void isCaught(Mutant mutant) {
         String schedule = mutant.caughtBySchedule(1, SCHEDULES);
-        String story = mutant.caughtByStory();
-        System.out.printf("%s (%s)%n  campaign: %s%n  scenario: %s%n", mutant, mutant.row, schedule, story);
-        assertThat(story != null || schedule != null).isTrue();
+        String scenario = mutant.caughtByScenario();
+        System.out.printf("%s (%s)%n  campaign: %s%n  scenario: %s%n", mutant, mutant.row, schedule, scenario);
+        assertThat(scenario != null || schedule != null).isTrue();
     }
 }

@@ -40,7 +40,7 @@ class RaftMessageCodecTest {
                 golden("06", new RaftMessage.AppendResponse(5, 6, 7), "00000000000000060000000000000007"),
                 golden(
                         "07",
-                        new RaftMessage.AppendRefused(5, 6, 7, 8),
+                        new RaftMessage.AppendRejected(5, 6, 7, 8),
                         "000000000000000600000000000000070000000000000008"),
                 golden("08", new RaftMessage.Heartbeat(5, 6, 7, 8), "000000000000000600000000000000070000000000000008"),
                 golden(
@@ -64,28 +64,28 @@ class RaftMessageCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void theBytesAreThese(RaftMessage message, String hex) {
+    void encodingMatchesGoldenBytes(RaftMessage message, String hex) {
         byte[] bytes = RaftMessageCodec.encode(new Envelope(CLUSTER, FROM, TO, message));
         assertThat(HexFormat.of().formatHex(bytes)).isEqualTo(hex);
-        Envelope back = RaftMessageCodec.decode(bytes);
-        assertThat(RaftMessageCodec.encode(back)).isEqualTo(bytes);
-        assertThat(back.message()).usingRecursiveComparison().isEqualTo(message);
+        Envelope decoded = RaftMessageCodec.decode(bytes);
+        assertThat(RaftMessageCodec.encode(decoded)).isEqualTo(bytes);
+        assertThat(decoded.message()).usingRecursiveComparison().isEqualTo(message);
     }
 
     @ParameterizedTest
     @MethodSource("messages")
-    void whatIsCutOrLengthenedIsRefused(RaftMessage message, String hex) {
+    void truncatedOrPaddedInputIsRejected(RaftMessage message, String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex);
         for (int length = 0; length < bytes.length; length++) {
-            byte[] cut = Arrays.copyOf(bytes, length);
-            assertThatThrownBy(() -> RaftMessageCodec.decode(cut)).isInstanceOf(IllegalArgumentException.class);
+            byte[] truncated = Arrays.copyOf(bytes, length);
+            assertThatThrownBy(() -> RaftMessageCodec.decode(truncated)).isInstanceOf(IllegalArgumentException.class);
         }
         byte[] longer = Arrays.copyOf(bytes, bytes.length + 1);
         assertThatThrownBy(() -> RaftMessageCodec.decode(longer)).hasMessageContaining("after the end");
     }
 
     @Test
-    void anotherVersionAndAnUnknownTagAreRefused() {
+    void unknownVersionAndTagAreRejected() {
         assertThatThrownBy(() -> RaftMessageCodec.decode(new byte[] {2, 1})).hasMessageContaining("version 2");
         byte[] bytes = RaftMessageCodec.encode(new Envelope(null, FROM, TO, new RaftMessage.TimeoutNow(1)));
         bytes[1] = 77;
@@ -93,13 +93,13 @@ class RaftMessageCodecTest {
     }
 
     @Test
-    void aServerOfNoClusterIsUnderstood() {
+    void envelopeWithoutClusterIdRoundTrips() {
         Envelope e = new Envelope(null, FROM, TO, new RaftMessage.AppendResponse(1, 2, 3));
         assertThat(RaftMessageCodec.decode(RaftMessageCodec.encode(e))).isEqualTo(e);
     }
 
     @Test
-    void damagedBytesAreRefusedOrReadNeverMore() {
+    void corruptedInputIsDecodedOrRejected() {
         SplittableRandom random = new SplittableRandom(7);
         List<byte[]> all = messages()
                 .map(a -> HexFormat.of().parseHex((String) a.get()[1]))
@@ -115,7 +115,7 @@ class RaftMessageCodecTest {
     }
 
     @Test
-    void aConfigurationIsPinnedToo() {
+    void internalEntriesArePinned() {
         Configuration c = new Configuration(
                 CLUSTER, List.of(new Member("n1", FROM, "h:1", "h:2", true), new Member("ñ", TO, "", "", false)));
         byte[] bytes = InternalEntryCodec.encode(c);
@@ -125,18 +125,19 @@ class RaftMessageCodecTest {
                         + "00000000000000b100000000000000b2" + "00" + "0002c3b1" + "0000" + "0000");
         assertThat(InternalEntryCodec.decode(bytes)).isEqualTo(c);
         assertThat(InternalEntryCodec.decode(InternalEntryCodec.noOp())).isNull();
-        assertThat(InternalEntryCodec.calendarAhead(InternalEntryCodec.noOp())).isEqualTo(-1);
-        assertThat(InternalEntryCodec.calendarAhead(bytes)).isEqualTo(-1);
-        byte[] calendar = HexFormat.of().parseHex("01020000000005265c00");
-        assertThat(InternalEntryCodec.calendar(86_400_000, false)).isEqualTo(calendar);
-        assertThat(InternalEntryCodec.decode(calendar)).isNull();
-        assertThat(InternalEntryCodec.calendarAhead(calendar)).isEqualTo(86_400_000);
-        assertThat(InternalEntryCodec.restored(calendar)).isFalse();
+        assertThat(InternalEntryCodec.wallClockOffset(InternalEntryCodec.noOp()))
+                .isEqualTo(-1);
+        assertThat(InternalEntryCodec.wallClockOffset(bytes)).isEqualTo(-1);
+        byte[] wallClock = HexFormat.of().parseHex("01020000000005265c00");
+        assertThat(InternalEntryCodec.wallClockNoOp(86_400_000, false)).isEqualTo(wallClock);
+        assertThat(InternalEntryCodec.decode(wallClock)).isNull();
+        assertThat(InternalEntryCodec.wallClockOffset(wallClock)).isEqualTo(86_400_000);
+        assertThat(InternalEntryCodec.marksRestore(wallClock)).isFalse();
         byte[] restored = HexFormat.of().parseHex("01030000000005265c00");
-        assertThat(InternalEntryCodec.calendar(86_400_000, true)).isEqualTo(restored);
+        assertThat(InternalEntryCodec.wallClockNoOp(86_400_000, true)).isEqualTo(restored);
         assertThat(InternalEntryCodec.decode(restored)).isNull();
-        assertThat(InternalEntryCodec.calendarAhead(restored)).isEqualTo(86_400_000);
-        assertThat(InternalEntryCodec.restored(restored)).isTrue();
+        assertThat(InternalEntryCodec.wallClockOffset(restored)).isEqualTo(86_400_000);
+        assertThat(InternalEntryCodec.marksRestore(restored)).isTrue();
         assertThatThrownBy(() -> InternalEntryCodec.decode(new byte[] {2, 0})).hasMessageContaining("version 2");
         assertThatThrownBy(() -> InternalEntryCodec.decode(Arrays.copyOf(bytes, bytes.length - 1)))
                 .hasMessageContaining("too early");

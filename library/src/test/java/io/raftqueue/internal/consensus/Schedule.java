@@ -15,7 +15,7 @@ final class Schedule {
     /** The result of a schedule, and whether it reached the bug-prone states. */
     public record Outcome(
             long seed,
-            List<String> verdicts,
+            List<String> violations,
             int steps,
             boolean tailAtElection,
             boolean membershipChanged,
@@ -30,7 +30,7 @@ final class Schedule {
     private final long seed;
     private final RandomGenerator random;
     private final List<SimulatedClient> clients = new ArrayList<>();
-    private final Faults faults;
+    private final ScheduleFaults faults;
     private final int voters;
     private int steps;
 
@@ -42,28 +42,28 @@ final class Schedule {
             clients.add(new SimulatedClient(i + 1, cluster));
         }
         this.voters = voters;
-        this.faults = new Faults(cluster, clients, random);
+        this.faults = new ScheduleFaults(cluster, clients, random);
     }
 
     Outcome run() {
         try {
-            cluster.bootstrap(voters, faults.likesMembership() ? 2 : 0);
+            cluster.bootstrap(voters, faults.favoursMembership() ? 2 : 0);
             cluster.servers.forEach(s -> s.clockRate = 0.9 + random.nextInt(21) / 100.0);
             if (random.nextInt(10) > 0) {
                 cluster.elect(cluster.servers.get(random.nextInt(voters)));
             }
-            while (steps < STEPS && cluster.checks.verdicts.isEmpty()) {
+            while (steps < STEPS && cluster.checks.violations.isEmpty()) {
                 steps++;
                 step();
             }
-            if (cluster.checks.verdicts.isEmpty()) {
-                new Recovery(cluster, clients).run();
+            if (cluster.checks.violations.isEmpty()) {
+                new HealingPhase(cluster, clients).run();
             }
         } catch (IllegalStateException | IllegalArgumentException | AssertionError e) {
-            cluster.checks.wrong("a server stopped, or none was elected: " + e.getMessage());
+            cluster.checks.reportViolation("a server stopped, or none was elected: " + e.getMessage());
         }
-        if (cluster.checks.verdicts.isEmpty()) {
-            cluster.history.verdicts().forEach(cluster.checks::wrong);
+        if (cluster.checks.violations.isEmpty()) {
+            cluster.history.violations().forEach(cluster.checks::reportViolation);
         }
         long fingerprint = 0;
         for (SimulatedServer s : cluster.servers) {
@@ -71,7 +71,7 @@ final class Schedule {
         }
         return new Outcome(
                 seed,
-                List.copyOf(cluster.checks.verdicts),
+                List.copyOf(cluster.checks.violations),
                 steps,
                 cluster.checks.leaderChangesWithTail > 0,
                 cluster.checks.configurationsCommitted > 0,
@@ -80,33 +80,33 @@ final class Schedule {
                 fingerprint);
     }
 
-    private SimulatedServer any() {
+    private SimulatedServer randomServer() {
         return cluster.servers.get(random.nextInt(cluster.servers.size()));
     }
 
     private void step() {
-        int dice = random.nextInt(1000);
-        if (dice < 550) {
+        int roll = random.nextInt(1000);
+        if (roll < 550) {
             deliver();
-        } else if (dice < 580) {
+        } else if (roll < 580) {
             flushAny();
-        } else if (dice < 680) {
-            SimulatedServer s = any();
+        } else if (roll < 680) {
+            SimulatedServer s = randomServer();
             if (s.up && !s.paused) {
                 s.sync();
                 s.flush();
             }
-        } else if (dice < 740) {
+        } else if (roll < 740) {
             cluster.advance(random.nextInt(8) == 0 ? 200 + random.nextInt(2000) : 5 + random.nextInt(120));
-        } else if (dice < 930) {
+        } else if (roll < 930) {
             client();
-        } else if (dice < 950) {
-            SimulatedServer s = any();
+        } else if (roll < 950) {
+            SimulatedServer s = randomServer();
             if (s.up && !s.paused) {
                 cluster.read(s);
             }
         } else {
-            faults.happen(random.nextInt(80));
+            faults.inject(random.nextInt(80));
         }
     }
 
@@ -118,16 +118,16 @@ final class Schedule {
             int from = link / n;
             int to = link % n;
             if (cluster.network.pending(from, to) && !cluster.servers.get(to).paused) {
-                int luck = random.nextInt(100);
-                Envelope e = cluster.network.poll(from, to, luck < 6);
-                if (luck >= 97) {
+                int roll = random.nextInt(100);
+                Envelope e = cluster.network.poll(from, to, roll < 6);
+                if (roll >= 97) {
                     cluster.log(() -> "lost: " + SimulatedNetwork.brief(e.message()));
                     return;
                 }
-                if (luck >= 95) {
-                    cluster.network.again(from, to, e);
+                if (roll >= 95) {
+                    cluster.network.duplicate(from, to, e);
                 }
-                cluster.arrive(to, random.nextInt(64) == 0 ? RaftMessageCodec.decode(RaftMessageCodec.encode(e)) : e);
+                cluster.deliver(to, random.nextInt(64) == 0 ? RaftMessageCodec.decode(RaftMessageCodec.encode(e)) : e);
                 SimulatedServer s = cluster.servers.get(to);
                 if (s.up && random.nextInt(5) > 0) {
                     s.flush();

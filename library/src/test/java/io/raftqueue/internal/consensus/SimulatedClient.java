@@ -13,7 +13,7 @@ final class SimulatedClient {
     private long calledAt;
 
     @Nullable
-    SimulatedServer at;
+    SimulatedServer target;
 
     long submittedAt;
 
@@ -36,10 +36,10 @@ final class SimulatedClient {
 
     /** Proposes the call on the server, and returns whether it was accepted. */
     boolean submit(SimulatedServer server) {
-        if (at != null && at != server) {
-            at.waiting.remove(id);
+        if (target != null && target != server) {
+            target.waiting.remove(id);
         }
-        at = server;
+        target = server;
         submittedAt = cluster.now;
         if (!server.leads()) {
             return false;
@@ -55,12 +55,12 @@ final class SimulatedClient {
         return true;
     }
 
-    boolean answered(SimulatedServer server, int answeredSerial, long result) {
-        if (!busy || server != at || answeredSerial != serial) {
+    boolean onResult(SimulatedServer server, int resultSerial, long result) {
+        if (!busy || server != target || resultSerial != serial) {
             return false;
         }
         busy = false;
-        at = null;
+        target = null;
         long now = cluster.clock();
         if (kind == SimulatedQueue.SEND) {
             cluster.history.sent(value, calledAt, now);

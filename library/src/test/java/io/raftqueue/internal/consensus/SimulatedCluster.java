@@ -23,7 +23,7 @@ final class SimulatedCluster {
     final RaftRules rules;
     final ConsensusOptions options;
     final SimulatedNetwork network = new SimulatedNetwork(this);
-    final Checks checks = new Checks(this);
+    final RaftInvariants checks = new RaftInvariants(this);
     final FifoChecker history = new FifoChecker();
     final List<SimulatedServer> servers = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
@@ -37,7 +37,7 @@ final class SimulatedCluster {
     private long clock;
     private long nextIncarnation = 1;
     private long nextRead = 1;
-    private int storySerial;
+    private int scenarioSerial;
     private final Map<Long, Long> readCalledAt = new HashMap<>();
 
     SimulatedCluster(long seed, RaftRules rules, ConsensusOptions options) {
@@ -145,9 +145,9 @@ final class SimulatedCluster {
         return ++clock;
     }
 
-    void log(Supplier<String> what) {
+    void log(Supplier<String> message) {
         if (tracing) {
-            trace.add(now / MILLI + " " + what.get());
+            trace.add(now / MILLI + " " + message.get());
         }
     }
 
@@ -158,11 +158,11 @@ final class SimulatedCluster {
             return false;
         }
         Envelope e = network.poll(from, to, false);
-        arrive(to, e);
+        deliver(to, e);
         return true;
     }
 
-    void arrive(int to, Envelope e) {
+    void deliver(int to, Envelope e) {
         SimulatedServer s = servers.get(to);
         if (s.up) {
             log(() -> s.name() + " gets " + SimulatedNetwork.brief(e.message()));
@@ -197,7 +197,7 @@ final class SimulatedCluster {
         }
     }
 
-    boolean readAnswered(long readId) {
+    boolean isReadServed(long readId) {
         return !readCalledAt.containsKey(readId);
     }
 
@@ -218,8 +218,8 @@ final class SimulatedCluster {
                 moved |= s.dirty;
                 s.flush();
             }
-            for (SimulatedNetwork.Shipment s : List.copyOf(network.shipments)) {
-                network.ship(s, false);
+            for (SimulatedNetwork.InFlightSnapshot s : List.copyOf(network.snapshotsInFlight)) {
+                network.completeTransfer(s, false);
                 moved = true;
             }
             if (!moved) {
@@ -239,7 +239,7 @@ final class SimulatedCluster {
 
     /** Has the leader append a send and transmit what it can. No other server runs. */
     long propose(SimulatedServer leader) {
-        int serial = ++storySerial;
+        int serial = ++scenarioSerial;
         long index = leader.consensus.propose(
                 SimulatedQueue.command(SimulatedQueue.SEND, 77, serial, 77_000_000L + serial), leader.now());
         if (index == 0) {
@@ -267,7 +267,7 @@ final class SimulatedCluster {
     }
 
     /** Elects the server with these voters, and drops all messages that it has sent in its new term. */
-    void electInSilence(SimulatedServer s, SimulatedServer... voters) {
+    void electAndDropMessages(SimulatedServer s, SimulatedServer... voters) {
         for (int i = 0; i < 20 && !s.leads(); i++) {
             now += 2500 * MILLI;
             s.tick();

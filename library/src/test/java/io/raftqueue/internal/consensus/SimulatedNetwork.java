@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 /** Holds the in-flight messages, in one queue per ordered pair of addresses, and the in-flight snapshots. */
 final class SimulatedNetwork {
     /** A snapshot in flight. */
-    record Shipment(
+    record InFlightSnapshot(
             SimulatedServer from, UUID sender, long term, UUID to, int slot, SimulatedStorage.Snapshot snapshot) {}
 
     static final int SLOTS = 8;
     private final SimulatedCluster cluster;
     private final ArrayDeque<Envelope>[][] links;
     private final boolean[][] cut = new boolean[SLOTS][SLOTS];
-    final List<Shipment> shipments = new ArrayList<>();
-    final List<Shipment> delivered = new ArrayList<>();
-    int underWay;
+    final List<InFlightSnapshot> snapshotsInFlight = new ArrayList<>();
+    final List<InFlightSnapshot> delivered = new ArrayList<>();
+    int inFlight;
     long bytesOnLongestLink;
 
     @SuppressWarnings({"unchecked", "rawtypes"})
@@ -40,7 +40,7 @@ final class SimulatedNetwork {
         cluster.log(() -> from.name() + " -> node" + slot + " " + brief(e.message()));
         if (!cut[from.slot][slot]) {
             links[from.slot][slot].add(e);
-            underWay++;
+            inFlight++;
         }
     }
 
@@ -65,24 +65,24 @@ final class SimulatedNetwork {
     }
 
     Envelope poll(int from, int to, boolean newestFirst) {
-        underWay--;
+        inFlight--;
         return newestFirst ? links[from][to].pollLast() : links[from][to].poll();
     }
 
-    void again(int from, int to, Envelope e) {
+    void duplicate(int from, int to, Envelope e) {
         links[from][to].add(e);
-        underWay++;
+        inFlight++;
     }
 
     void cut(int from, int to) {
         cut[from][to] = true;
-        underWay -= links[from][to].size();
+        inFlight -= links[from][to].size();
         links[from][to].clear();
     }
 
     /** Drops the messages in flight on a link, without affecting later ones. */
     void drop(int from, int to) {
-        underWay -= links[from][to].size();
+        inFlight -= links[from][to].size();
         links[from][to].clear();
     }
 
@@ -98,7 +98,7 @@ final class SimulatedNetwork {
 
     void dropAllTo(int slot) {
         for (int i = 0; i < SLOTS; i++) {
-            underWay -= links[i][slot].size();
+            inFlight -= links[i][slot].size();
             links[i][slot].clear();
         }
     }
@@ -108,14 +108,15 @@ final class SimulatedNetwork {
         if (s == null) {
             throw new IllegalStateException(from.name() + " needs to send a snapshot but has none");
         }
-        shipments.add(new Shipment(from, from.incarnation, term, follower.incarnation(), addressSlot(follower), s));
+        snapshotsInFlight.add(
+                new InFlightSnapshot(from, from.incarnation, term, follower.incarnation(), addressSlot(follower), s));
     }
 
     /** Completes or fails a snapshot transfer. */
-    void ship(Shipment s, boolean lost) {
-        shipments.remove(s);
+    void completeTransfer(InFlightSnapshot s, boolean lost) {
+        snapshotsInFlight.remove(s);
         SimulatedServer to = cluster.servers.get(s.slot());
-        boolean senderLives = s.from().up && s.from().incarnation.equals(s.sender());
+        boolean senderAlive = s.from().up && s.from().incarnation.equals(s.sender());
         boolean arrives = !lost
                 && to != null
                 && to.up
@@ -131,7 +132,7 @@ final class SimulatedNetwork {
             }
             to.flush();
         }
-        if (senderLives) {
+        if (senderAlive) {
             if (arrives) {
                 s.from()
                         .consensus

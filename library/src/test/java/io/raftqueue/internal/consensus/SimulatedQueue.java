@@ -19,12 +19,12 @@ final class SimulatedQueue {
     private final ArrayDeque<Long> queue = new ArrayDeque<>();
     private final Map<Integer, Session> sessions = new HashMap<>();
     private final boolean remembersSessions;
-    private final boolean firstOutIsLast;
+    private final boolean lastInFirstOut;
     private long hash;
 
-    SimulatedQueue(boolean remembersSessions, boolean firstOutIsLast) {
+    SimulatedQueue(boolean remembersSessions, boolean lastInFirstOut) {
         this.remembersSessions = remembersSessions;
-        this.firstOutIsLast = firstOutIsLast;
+        this.lastInFirstOut = lastInFirstOut;
     }
 
     static byte[] command(byte kind, int client, int serial, long value) {
@@ -59,7 +59,7 @@ final class SimulatedQueue {
         if (kind == SEND) {
             queue.add(value);
         } else {
-            Long head = firstOutIsLast ? queue.pollLast() : queue.poll();
+            Long head = lastInFirstOut ? queue.pollLast() : queue.poll();
             result = head == null ? EMPTY : head;
         }
         sessions.put(client, new Session(serial, result));
@@ -81,7 +81,7 @@ final class SimulatedQueue {
     }
 
     SimulatedQueue copy() {
-        SimulatedQueue copy = new SimulatedQueue(remembersSessions, firstOutIsLast);
+        SimulatedQueue copy = new SimulatedQueue(remembersSessions, lastInFirstOut);
         copy.queue.addAll(queue);
         copy.sessions.putAll(sessions);
         copy.hash = hash;

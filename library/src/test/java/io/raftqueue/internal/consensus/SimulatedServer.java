@@ -168,7 +168,7 @@ final class SimulatedServer implements ConsensusListener {
             if (!e.internal()) {
                 long result = state.apply(e.payload());
                 SimulatedClient client = waiting.get(SimulatedQueue.client(e.payload()));
-                if (client != null && client.answered(this, SimulatedQueue.serial(e.payload()), result)) {
+                if (client != null && client.onResult(this, SimulatedQueue.serial(e.payload()), result)) {
                     waiting.remove(client.id);
                     cluster.checks.acknowledged(i);
                 }
@@ -191,7 +191,7 @@ final class SimulatedServer implements ConsensusListener {
     public void readReady(long readId, long index) {
         if (reads.containsKey(readId)) {
             reads.put(readId, index);
-            cluster.checks.readPromised(readId, index);
+            cluster.checks.readIndexAssigned(readId, index);
             serveReads();
         }
     }

@@ -28,7 +28,7 @@ class SimulatedStorage implements RaftStorage {
     private @Nullable Snapshot snapshot;
     boolean full;
     /** The largest payload that one append may have. */
-    long room = Long.MAX_VALUE;
+    long freeBytes = Long.MAX_VALUE;
 
     @Nullable
     Snapshot snapshot() {
@@ -43,10 +43,10 @@ class SimulatedStorage implements RaftStorage {
         for (long i = base + disk.size() + 1; i <= lastIndex(); i++) {
             disk.add(log.get((int) (i - base - 1)));
         }
-        boolean news = durable < lastIndex();
+        boolean advanced = durable < lastIndex();
         durable = lastIndex();
         cleanUpTo = durable;
-        return news;
+        return advanced;
     }
 
     /** Simulates a power failure: unsynced data is lost, although part of it may survive by chance. */
@@ -181,8 +181,8 @@ class SimulatedStorage implements RaftStorage {
     }
 
     @Override
-    public boolean roomFor(long bytes) {
-        return !full && bytes <= room;
+    public boolean hasSpaceFor(long bytes) {
+        return !full && bytes <= freeBytes;
     }
 
     @Override

@@ -13,20 +13,20 @@ class SimulationTest {
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
     @Test
-    void threeVotersKeepTheirPromise() {
-        keepTheirPromise(3, SCHEDULES);
+    void invariantsHoldWithThreeVoters() {
+        assertInvariantsHold(3, SCHEDULES);
     }
 
     @Test
-    void fiveVotersKeepTheirPromise() {
-        keepTheirPromise(5, Math.max(1, SCHEDULES / 4));
+    void invariantsHoldWithFiveVoters() {
+        assertInvariantsHold(5, Math.max(1, SCHEDULES / 4));
     }
 
-    private static void keepTheirPromise(int voters, int schedules) {
+    private static void assertInvariantsHold(int voters, int schedules) {
         Campaign c = Campaign.run(
                 FIRST_SEED,
                 schedules,
-                o -> !o.verdicts().isEmpty(),
+                o -> !o.violations().isEmpty(),
                 seed -> new Schedule(seed, voters, new RaftRules()));
         System.out.println(voters + " voters: " + c.summary());
         c.failures.forEach(o -> System.out.println(Campaign.replay(new Schedule(o.seed(), voters, new RaftRules()))));
@@ -37,7 +37,7 @@ class SimulationTest {
     }
 
     @Test
-    void theSameSeedIsTheSameHistory() {
+    void simulationIsDeterministic() {
         for (long seed = 1; seed <= 50; seed++) {
             assertThat(new Schedule(seed, 3, new RaftRules()).run())
                     .isEqualTo(new Schedule(seed, 3, new RaftRules()).run());

@@ -11,20 +11,20 @@ class HeapShareTest {
 
     /** A leak would exhaust the budget of a long-running application that opens and closes nodes. */
     @Test
-    void whoClosesWhileOthersUseItGivesAllBack() throws InterruptedException {
+    void closeDuringConcurrentUseReleasesEverything() throws InterruptedException {
         var budget = new HeapBudget(1L << 40);
         long all = budget.free();
         for (int round = 0; round < ROUNDS; round++) {
             HeapShare share = budget.share();
-            var begun = new CountDownLatch(1);
+            var started = new CountDownLatch(1);
             CompletableFuture<Void> user = CompletableFuture.runAsync(() -> {
                 for (int i = 0; i < 500; i++) {
                     share.add(5);
                     share.add(-5);
-                    begun.countDown();
+                    started.countDown();
                 }
             });
-            begun.await();
+            started.await();
             share.close();
             user.join();
         }

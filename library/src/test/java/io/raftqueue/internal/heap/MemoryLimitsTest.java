@@ -44,7 +44,7 @@ class MemoryLimitsTest {
 
     @ParameterizedTest(name = "{0} MiB")
     @ValueSource(longs = {64, 256, 4_096})
-    void eachLimitWithinTheBudgetLeavesRoomForOthers(long mebibytes) throws ReflectiveOperationException {
+    void eachLimitWithinTheBudgetLeavesHeadroom(long mebibytes) throws ReflectiveOperationException {
         var limits = new MemoryLimits(mebibytes << 20);
         Map<String, Long> all = all(limits);
         assertThat(WITHIN_BUDGET).allSatisfy(name -> assertThat(all.get(name)).isLessThan(limits.budget()));

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the pool against a stub server that responds with canned bytes. */
 class ConnectionPoolTest {
-    private static final int LONG = 60_000;
+    private static final int LONG_TIMEOUT_MILLIS = 60_000;
     private static final String HELLO = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
     private static final HttpRequest GET = new HttpRequest("GET", "/", List.of(), new byte[0]);
 
@@ -45,7 +45,7 @@ class ConnectionPoolTest {
     private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
     private final ConnectionPool pool =
             new ConnectionPool(new HostPort("127.0.0.1", server.getLocalPort()), null, threads);
-    private final ProxySelector usualProxies = ProxySelector.getDefault();
+    private final ProxySelector defaultProxies = ProxySelector.getDefault();
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger ended = new AtomicInteger();
@@ -54,20 +54,20 @@ class ConnectionPoolTest {
 
     @AfterEach
     void close() throws IOException {
-        ProxySelector.setDefault(usualProxies);
+        ProxySelector.setDefault(defaultProxies);
         pool.close();
         server.close();
         threads.shutdownNow();
     }
 
-    private void answer(String bytes, boolean closes) {
+    private void respondWith(String bytes, boolean closes) {
         threads.execute(() -> {
             while (!server.isClosed()) {
                 try (Socket client = server.accept()) {
                     connections.incrementAndGet();
                     do {
-                        requests.add(AnswerHead.line(client.getInputStream()));
-                        Map<String, String> unused = AnswerHead.fields(client.getInputStream());
+                        requests.add(ResponseHead.line(client.getInputStream()));
+                        Map<String, String> unused = ResponseHead.fields(client.getInputStream());
                         client.getOutputStream().write(bytes.getBytes(ISO_8859_1));
                     } while (!closes);
                 } catch (IOException e) {
@@ -78,14 +78,14 @@ class ConnectionPoolTest {
         });
     }
 
-    private String get(ConnectionPool from, int silence, int whole) throws IOException {
-        try (HttpAnswer answer = from.send(GET, silence, whole)) {
-            return new String(answer.readAllBytes(), ISO_8859_1);
+    private String get(ConnectionPool from, int readTimeout, int totalTimeout) throws IOException {
+        try (ClientResponse response = from.send(GET, readTimeout, totalTimeout)) {
+            return new String(response.readAllBytes(), ISO_8859_1);
         }
     }
 
     private String get() throws IOException {
-        return get(pool, LONG, LONG);
+        return get(pool, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS);
     }
 
     @ParameterizedTest
@@ -96,16 +96,16 @@ class ConnectionPoolTest {
                 "HTTP/1.1 200\ncontent-length:5\nCONTENT-LENGTH: 5\n\nhello",
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\r\n\r\n2;a=b\r\nhe\r\n3\r\nllo\r\n0\r\nSum: 1\r\n\r\n"
             })
-    void oneConnectionServesOneAnswerAfterTheOther(String bytes) throws IOException {
-        answer(bytes, false);
+    void connectionIsReused(String bytes) throws IOException {
+        respondWith(bytes, false);
         assertThat(List.of(get(), get())).containsOnly("hello");
         assertThat(connections).hasValue(1);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {HELLO, "HTTP/1.0 200 OK\r\n\r\nhello"})
-    void aConnectionThatTheServerEndedGetsNoRequest(String bytes) throws IOException {
-        answer(bytes, true);
+    void connectionClosedByServerIsNotReused(String bytes) throws IOException {
+        respondWith(bytes, true);
         assertThat(get()).isEqualTo("hello");
         await().until(() -> ended.get() == 1);
         assertThat(get()).isEqualTo("hello");
@@ -124,29 +124,31 @@ class ConnectionPoolTest {
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n",
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhello\r\n0\r\n\r\n"
             })
-    void whatIsNoWholeAnswerFailsAndIsNotAskedAgain(String bytes) {
-        answer(bytes, true);
+    void malformedResponseFailsWithoutRetry(String bytes) {
+        respondWith(bytes, true);
         assertThatThrownBy(this::get).isInstanceOf(IOException.class).isNotInstanceOf(NotSentException.class);
         assertThat(requests).hasSize(1);
     }
 
     @Test
-    void eachOfTheTwoTimesEndsAnAnswerThatStops() {
-        answer("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello", false);
-        assertThatThrownBy(() -> get(pool, 100, LONG)).isInstanceOf(SocketTimeoutException.class);
-        assertThatThrownBy(() -> get(pool, LONG, 1_000)).isInstanceOf(SocketTimeoutException.class);
+    void eitherTimeoutEndsStalledResponse() {
+        respondWith("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello", false);
+        assertThatThrownBy(() -> get(pool, 100, LONG_TIMEOUT_MILLIS)).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> get(pool, LONG_TIMEOUT_MILLIS, 1_000)).isInstanceOf(SocketTimeoutException.class);
     }
 
     @Test
-    void aServerThatReadsNothingKeepsNoWriter() {
+    void blockedWriteTimesOut() {
         var large = new HttpRequest("POST", "/", List.of(), new byte[32 << 20]);
-        assertThatThrownBy(() -> pool.send(large, LONG, 1_000)).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> pool.send(large, LONG_TIMEOUT_MILLIS, 1_000))
+                .isInstanceOf(SocketTimeoutException.class);
     }
 
     @Test
-    void whereNobodyListensNothingWasSent() {
-        try (var nobody = new ConnectionPool(new HostPort("127.0.0.1", FreePorts.one()), null, threads)) {
-            assertThatThrownBy(() -> get(nobody, LONG, LONG)).isInstanceOf(NotSentException.class);
+    void refusedConnectionIsNotSent() {
+        try (var unreachable = new ConnectionPool(new HostPort("127.0.0.1", FreePorts.one()), null, threads)) {
+            assertThatThrownBy(() -> get(unreachable, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+                    .isInstanceOf(NotSentException.class);
         }
     }
 
@@ -155,11 +157,11 @@ class ConnectionPoolTest {
      * first read.
      */
     @Test
-    void aHandshakeThatFailsLateHasSentNothing(@TempDir Path folder) {
+    void lateHandshakeFailureIsNotSent(@TempDir Path directory) {
         var authority = new TestAuthority("shop");
-        Path own = authority.issue("127.0.0.1").writeTo(folder.resolve("server.pem"));
-        Path ca = TestAuthority.write(folder.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
-        try (NodeTls tls = NodeTls.ofServer(Tls.pem(own));
+        Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
+        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
                 var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
             var unused = threads.submit(() -> {
                 try (Socket client = server.accept()) {
@@ -170,17 +172,18 @@ class ConnectionPoolTest {
                 }
             });
 
-            assertThatThrownBy(() -> get(secure, LONG, LONG)).isInstanceOf(NotSentException.class);
+            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+                    .isInstanceOf(NotSentException.class);
         }
     }
 
     /** The JDK reports any close as a failed handshake during a renegotiation, or after an unusable session ticket. */
     @Test
-    void aHandshakeAfterTheRequestSaysNothingAboutIt(@TempDir Path folder) {
+    void failedRenegotiationLeavesOutcomeUnknown(@TempDir Path directory) {
         var authority = new TestAuthority("shop");
-        Path own = authority.issue("127.0.0.1").writeTo(folder.resolve("server.pem"));
-        Path ca = TestAuthority.write(folder.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
-        try (NodeTls tls = NodeTls.ofServer(Tls.pem(own));
+        Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
+        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
                 var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
             var read = threads.submit(() -> {
                 try (Socket client = server.accept()) {
@@ -194,13 +197,16 @@ class ConnectionPoolTest {
                 }
             });
 
-            assertThatThrownBy(() -> get(secure, LONG, LONG)).isNotInstanceOf(NotSentException.class);
-            assertThat(read).succeedsWithin(Duration.ofMillis(LONG)).isEqualTo((int) 'G');
+            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+                    .isNotInstanceOf(NotSentException.class);
+            assertThat(read)
+                    .succeedsWithin(Duration.ofMillis(LONG_TIMEOUT_MILLIS))
+                    .isEqualTo((int) 'G');
         }
     }
 
     @Test
-    void aLineBreakNeverBeginsAnotherHeader() {
+    void headerInjectionIsRejected() {
         assertThatThrownBy(() -> new HttpRequest("GET", "/", List.of("A", "secret\r\nB: c"), new byte[0]))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageNotContaining("secret");
@@ -210,12 +216,12 @@ class ConnectionPoolTest {
     @Test
     void theProxyOfTheJvmIsUsed() throws Exception {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
-        answer("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", true);
+        respondWith("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", true);
         var behind = new HostPort("queue_1.invalid", 3000);
         try (var plain = new ConnectionPool(behind, null, threads);
                 var secure = new ConnectionPool(behind, SSLContext.getDefault(), threads)) {
-            assertThat(get(plain, LONG, LONG)).isEqualTo("no");
-            assertThatThrownBy(() -> get(secure, LONG, LONG))
+            assertThat(get(plain, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("no");
+            assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
                     .isInstanceOf(NotSentException.class)
                     .hasMessageContaining("responds with HTTP 403");
         }

@@ -10,7 +10,7 @@ class LifecycleTest {
     private final Lifecycle lifecycle = new Lifecycle();
 
     @Test
-    void callsSucceedWhileDrainingAndAreRefusedOnceStopped() {
+    void callsSucceedWhileDrainingAndAreRejectedOnceStopped() {
         assertThat(lifecycle.beginClose()).isTrue();
         lifecycle.checkRunning();
         lifecycle.stop(() -> new IllegalStateException("closed"));

@@ -46,14 +46,14 @@ class AppendAndReadTest {
 
         try (LogFixture after = LogFixture.open(disk.crash(n -> false))) {
             assertThat(after.all())
-                    .usingElementComparator(LogFixtureOrder.SAME)
+                    .usingElementComparator(EntryComparators.BY_CONTENT)
                     .containsExactlyElementsOf(LogFixture.entries(1, 3, 1, 10));
             assertThat(after.log.durableIndex()).isEqualTo(3);
         }
     }
 
     @Test
-    void manySegmentsReadBackTheSameWithAndWithoutMemory() {
+    void manySegmentsReadBackWithAndWithoutCache() {
         SimulatedDisk disk = new SimulatedDisk();
         List<Entry> written = LogFixture.entries(1, 500, 2, 100);
         try (LogFixture f = LogFixture.open(disk)) {
@@ -61,13 +61,17 @@ class AppendAndReadTest {
                 f.log.append(written.subList(i, Math.min(500, i + 7)));
                 f.log.sync();
             }
-            assertThat(f.all()).usingElementComparator(LogFixtureOrder.SAME).containsExactlyElementsOf(written);
+            assertThat(f.all())
+                    .usingElementComparator(EntryComparators.BY_CONTENT)
+                    .containsExactlyElementsOf(written);
         }
-        LogOptions forgetful = LogFixture.SMALL.withTailCacheBytes(0);
-        try (LogFixture f = LogFixture.open(disk.killed(), forgetful)) {
-            assertThat(f.all()).usingElementComparator(LogFixtureOrder.SAME).containsExactlyElementsOf(written);
+        LogOptions uncached = LogFixture.SMALL.withTailCacheBytes(0);
+        try (LogFixture f = LogFixture.open(disk.killed(), uncached)) {
+            assertThat(f.all())
+                    .usingElementComparator(EntryComparators.BY_CONTENT)
+                    .containsExactlyElementsOf(written);
             assertThat(f.log.entries(1, 500, Integer.MAX_VALUE))
-                    .usingElementComparator(LogFixtureOrder.SAME)
+                    .usingElementComparator(EntryComparators.BY_CONTENT)
                     .containsExactlyElementsOf(written);
             assertThat(f.log.entries(100, 500, 1000)).hasSize(10);
             assertThat(f.log.entries(100, 500, 1)).hasSize(1);
@@ -76,7 +80,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void aRecordLargerThanASegmentGetsOneOfItsOwn() {
+    void oversizedRecordGetsDedicatedSegment() {
         SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(List.of(LogFixture.entry(1, 1, 20_000)));
@@ -118,7 +122,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void aCutForgetsForGood() {
+    void truncationIsDurable() {
         SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 200, 1, 100));
@@ -147,7 +151,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void termAndVoteSurviveAndTheTermNeverGoesBack() {
+    void termAndVoteAreDurableAndTermIsMonotonic() {
         SimulatedDisk disk = new SimulatedDisk();
         UUID candidate = new UUID(7, 8);
         LogFixture f = LogFixture.open(disk);
@@ -164,7 +168,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void wrongCallsAreRefusedAndChangeNothing() {
+    void invalidCallsAreRejectedWithoutEffect() {
         try (LogFixture f = LogFixture.open(new SimulatedDisk())) {
             f.log.append(LogFixture.entries(1, 5, 2, 10));
             assertThatThrownBy(() -> f.log.append(LogFixture.entries(7, 8, 2, 10)))
@@ -182,14 +186,14 @@ class AppendAndReadTest {
      * older copy.
      */
     @Test
-    void whatIsCommittedIsNeverCutOff() {
+    void committedEntriesAreNeverTruncated() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 9, 1, 20));
         f.log.committed(7);
         f.close();
         SimulatedDisk ofOlderRelease = disk.killed();
-        ofOlderRelease.put(DurableMark.NAME, Arrays.copyOf(disk.bytes(DurableMark.NAME), 24));
+        ofOlderRelease.put(DurableWatermark.NAME, Arrays.copyOf(disk.bytes(DurableWatermark.NAME), 24));
 
         try (LogFixture again = LogFixture.open(disk.killed())) {
             assertThatThrownBy(() -> again.log.truncateFrom(6))
@@ -207,7 +211,7 @@ class AppendAndReadTest {
     }
 
     @Test
-    void realFilesAreTheOwnersOnlyAndTheDirectoryIsTakenOnce(@TempDir Path temporary) throws Exception {
+    void filesAreOwnerOnlyAndDirectoryLockIsExclusive(@TempDir Path temporary) throws Exception {
         Path path = temporary.resolve("a/b/data");
         List<Entry> written = LogFixture.entries(1, 300, 1, 200);
         try (LogFixture f = LogFixture.open(NioDirectory.open(path))) {
@@ -227,13 +231,15 @@ class AppendAndReadTest {
                     .isEqualTo("rwx------");
         }
         try (LogFixture f = LogFixture.open(NioDirectory.open(path), LogFixture.SMALL.withTailCacheBytes(0))) {
-            assertThat(f.all()).usingElementComparator(LogFixtureOrder.SAME).containsExactlyElementsOf(written);
+            assertThat(f.all())
+                    .usingElementComparator(EntryComparators.BY_CONTENT)
+                    .containsExactlyElementsOf(written);
             assertThat(f.directory.identity().epoch()).isGreaterThan(1);
         }
     }
 
     @Test
-    void anInterruptedReaderTakesNothingAway(@TempDir Path path) {
+    void interruptedReaderDoesNotBreakTheLog(@TempDir Path path) {
         try (LogFixture f = LogFixture.open(NioDirectory.open(path), LogFixture.SMALL.withTailCacheBytes(0))) {
             f.log.append(LogFixture.entries(1, 100, 1, 200));
             f.log.sync();
@@ -251,7 +257,7 @@ class AppendAndReadTest {
 
     /** Recovery would not recognize such a record. */
     @Test
-    void aPayloadThatRecoveryWouldNotBelieveIsRefused() {
+    void oversizedPayloadIsRejected() {
         SimulatedDisk disk = new SimulatedDisk();
         try (LogFixture f = LogFixture.open(disk)) {
             f.log.append(LogFixture.entries(1, 1, 1, 10));

@@ -23,20 +23,20 @@ class BacklogSpeedTest {
         ExecutorService background = Executors.newSingleThreadExecutor();
         DataDirectory directory =
                 DataDirectory.open(NioDirectory.open(path.resolve("a")), "n", () -> LogFixture.INCARNATION);
-        SegmentedLog log = directory.openLog(LogOptions.defaults(), QueueStory.BODIES, background);
-        QueueStory story = new QueueStory(log);
+        SegmentedLog log = directory.openLog(LogOptions.defaults(), LogQueueModel.BODIES, background);
+        LogQueueModel model = new LogQueueModel(log);
         long slowest = 0;
         long slowestAppend = 0;
         long start = System.nanoTime();
         for (long sent = 0; sent < MESSAGES; sent += BATCH) {
             long stepStart = System.nanoTime();
-            story.send(1, BATCH, BYTES);
+            model.send(1, BATCH, BYTES);
             slowestAppend = Math.max(slowestAppend, System.nanoTime() - stepStart);
             if (sent / BATCH % 16 == 0) {
                 log.sync();
             }
             if (sent / BATCH % 50_000 == 49_999) {
-                snapshot(story, "snapshot at " + sent);
+                snapshot(model, "snapshot at " + sent);
             }
             slowest = Math.max(slowest, System.nanoTime() - stepStart);
         }
@@ -44,7 +44,7 @@ class BacklogSpeedTest {
         rate("sent", MESSAGES, start);
         System.out.printf(
                 "slowest step %.1f ms (snapshots included), append %.1f ms%n", slowest / 1e6, slowestAppend / 1e6);
-        snapshot(story, "snapshot of all");
+        snapshot(model, "snapshot of all");
         long bytes = log.sizeInBytes();
         System.out.printf("%,d bytes, %.0f a message%n", bytes, (double) bytes / MESSAGES);
         log.close();
@@ -52,14 +52,14 @@ class BacklogSpeedTest {
 
         start = System.nanoTime();
         directory = DataDirectory.open(NioDirectory.open(path.resolve("a")), "n", () -> LogFixture.INCARNATION);
-        log = directory.openLog(LogOptions.defaults(), QueueStory.BODIES, background);
-        story = new QueueStory(log);
+        log = directory.openLog(LogOptions.defaults(), LogQueueModel.BODIES, background);
+        model = new LogQueueModel(log);
         System.out.printf("restart %.0f ms%n", (System.nanoTime() - start) / 1e6);
-        assertThat(story.waiting()).isGreaterThanOrEqualTo(MESSAGES);
+        assertThat(model.waiting()).isGreaterThanOrEqualTo(MESSAGES);
 
         DataDirectory other =
                 DataDirectory.open(NioDirectory.open(path.resolve("b")), "m", () -> new java.util.UUID(1, 1));
-        SegmentedLog joiner = other.openLog(LogOptions.defaults(), QueueStory.BODIES, background);
+        SegmentedLog joiner = other.openLog(LogOptions.defaults(), LogQueueModel.BODIES, background);
         start = System.nanoTime();
         IncomingSnapshot receiver = joiner.receiveSnapshot();
         try (OutgoingSnapshot source = log.openSnapshotSource(snapshot -> List.of())) {
@@ -80,8 +80,8 @@ class BacklogSpeedTest {
         start = System.nanoTime();
         long slowestReclaim = 0;
         for (long taken = 0; taken < MESSAGES; taken += BATCH) {
-            long first = story.queues.get(1L)[0];
-            story.take(1, BATCH);
+            long first = model.queues.get(1L)[0];
+            model.take(1, BATCH);
             for (int i = 0; i < BATCH; i++) {
                 assertThat(log.body(1, first + i).length).isEqualTo(BYTES);
             }
@@ -89,7 +89,7 @@ class BacklogSpeedTest {
                 log.sync();
             }
             if (taken / BATCH % 20_000 == 19_999) {
-                story.snapshot();
+                model.snapshot();
                 long reclaim = System.nanoTime();
                 log.reclaim();
                 slowestReclaim = Math.max(slowestReclaim, System.nanoTime() - reclaim);
@@ -97,7 +97,7 @@ class BacklogSpeedTest {
         }
         rate("taken", MESSAGES, start);
         System.out.printf("slowest reclaim %.1f ms%n", slowestReclaim / 1e6);
-        story.snapshot();
+        model.snapshot();
         for (int i = 0; i < 3; i++) {
             log.reclaim();
         }
@@ -108,13 +108,13 @@ class BacklogSpeedTest {
         background.shutdown();
     }
 
-    private static void snapshot(QueueStory story, String what) {
+    private static void snapshot(LogQueueModel model, String label) {
         long start = System.nanoTime();
-        story.snapshot();
-        System.out.printf("%s: %.1f ms%n", what, (System.nanoTime() - start) / 1e6);
+        model.snapshot();
+        System.out.printf("%s: %.1f ms%n", label, (System.nanoTime() - start) / 1e6);
     }
 
-    private static void rate(String what, long count, long start) {
-        System.out.printf("%s: %,.0f /s%n", what, count * 1e9 / (System.nanoTime() - start));
+    private static void rate(String label, long count, long start) {
+        System.out.printf("%s: %,.0f /s%n", label, count * 1e9 / (System.nanoTime() - start));
     }
 }

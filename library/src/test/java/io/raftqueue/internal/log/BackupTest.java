@@ -14,17 +14,18 @@ import org.junit.jupiter.api.Test;
 
 /** A backup contains all messages and is either accepted or rejected as a whole. */
 class BackupTest {
-    private static final BackupOrigin ORIGIN = new BackupOrigin(1_790_000_000_000L, new ClockNote(4, 700, -5, true));
+    private static final BackupOrigin ORIGIN =
+            new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(4, 700, -5, true));
 
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     private static byte[] backup(SegmentedLog log) throws IOException {
         var bytes = new ByteArrayOutputStream();
         try (OutgoingBackup backup = OutgoingBackup.begin(log, ORIGIN)) {
-            for (byte[] piece = backup.next(); piece.length > 0; piece = backup.next()) {
-                bytes.write(piece);
+            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {
+                bytes.write(chunk);
             }
         }
         return bytes.toByteArray();
@@ -34,54 +35,54 @@ class BackupTest {
         return BackupReader.check(new ByteArrayInputStream(backup));
     }
 
-    private static QueueStory node() {
+    private static LogQueueModel node() {
         LogFixture f = open(new SimulatedDisk());
         f.log.saveTermAndVote(4, null);
-        return new QueueStory(f.log);
+        return new LogQueueModel(f.log);
     }
 
     @Test
-    void whatIsRestoredIsEqualAndStaysSo() throws IOException {
-        QueueStory story = node();
+    void restoredStateIsEqualAndDurable() throws IOException {
+        LogQueueModel model = node();
         for (int i = 0; i < 60; i++) {
-            story.send(1 + i % 3, 1 + i % 4, 20 + i);
+            model.send(1 + i % 3, 1 + i % 4, 20 + i);
         }
-        story.take(1, 20);
-        story.send(2, 1, 1_200_000);
-        story.snapshot();
-        byte[] backup = backup(story.log);
+        model.take(1, 20);
+        model.send(2, 1, 1_200_000);
+        model.snapshot();
+        byte[] backup = backup(model.log);
         long waiting =
-                story.queues.values().stream().mapToLong(q -> q[1] - q[0]).sum();
-        assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, story.applied, 4, waiting, backup.length));
+                model.queues.values().stream().mapToLong(q -> q[1] - q[0]).sum();
+        assertThat(check(backup)).isEqualTo(new BackupReader.Content(ORIGIN, model.applied, 4, waiting, backup.length));
 
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         BackupReader.restore(new ByteArrayInputStream(backup), f.log);
         LogFixture again = open(disk.crash(n -> false));
         assertThat(again.log.clock()).isEqualTo(ORIGIN.clock());
-        QueueStory restored = new QueueStory(again.log);
-        assertThat(QueueStory.encode(restored.queues)).isEqualTo(QueueStory.encode(story.queues));
+        LogQueueModel restored = new LogQueueModel(again.log);
+        assertThat(LogQueueModel.encode(restored.queues)).isEqualTo(LogQueueModel.encode(model.queues));
         restored.checkBodies("restored");
     }
 
     @Test
-    void aCutOrChangedBackupIsRefused() throws IOException {
-        QueueStory story = node();
-        story.send(1, 3, 5);
-        story.send(2, 1, 8);
-        story.snapshot();
-        byte[] backup = backup(story.log);
+    void truncatedOrCorruptBackupIsRejected() throws IOException {
+        LogQueueModel model = node();
+        model.send(1, 3, 5);
+        model.send(2, 1, 8);
+        model.snapshot();
+        byte[] backup = backup(model.log);
         LogFixture f = open(new SimulatedDisk());
         for (int length = 0; length < backup.length; length++) {
-            byte[] cut = Arrays.copyOf(backup, length);
-            assertThatThrownBy(() -> BackupReader.restore(new ByteArrayInputStream(cut), f.log))
+            byte[] truncated = Arrays.copyOf(backup, length);
+            assertThatThrownBy(() -> BackupReader.restore(new ByteArrayInputStream(truncated), f.log))
                     .as("truncated at %d", length)
-                    .isInstanceOf(DamagedBackupException.class);
+                    .isInstanceOf(CorruptBackupException.class);
             byte[] flipped = backup.clone();
             flipped[length] ^= 0x10;
             assertThatThrownBy(() -> BackupReader.restore(new ByteArrayInputStream(flipped), f.log))
                     .as("flipped at %d", length)
-                    .isInstanceOf(DamagedBackupException.class);
+                    .isInstanceOf(CorruptBackupException.class);
         }
         assertThatThrownBy(() -> check(Arrays.copyOf(backup, backup.length + 1)))
                 .hasMessageContaining("has trailing data");
@@ -92,9 +93,9 @@ class BackupTest {
 
     /** Happens on a member that was down while its leader compacted the entries that it lacks. */
     @Test
-    void aLogThatIsReplacedMeanwhileGoesOnAndTheBackupDoesNot() throws IOException {
-        QueueStory leader = node();
-        QueueStory follower = node();
+    void snapshotInstallAbortsBackupButNotTheLog() throws IOException {
+        LogQueueModel leader = node();
+        LogQueueModel follower = node();
         for (int i = 0; i < 8; i++) {
             leader.send(1, 1, 300_000);
             follower.send(1, 1, 300_000);
@@ -114,8 +115,8 @@ class BackupTest {
             for (int i = 0; i < 4; i++) {
                 follower.log.reclaim();
             }
-            for (byte[] piece = backup.next(); piece.length > 0; piece = backup.next()) {}
-            assertThat(backup.isWhole()).isFalse();
+            for (byte[] chunk = backup.next(); chunk.length > 0; chunk = backup.next()) {}
+            assertThat(backup.isIntact()).isFalse();
         }
         assertThat(follower.log.failure()).isNull();
     }
@@ -123,10 +124,10 @@ class BackupTest {
     /** Backups are kept for years: a change here is a new version, and this one must still be read. */
     @Test
     void theFormatIsPinned() throws IOException {
-        QueueStory story = node();
-        story.send(1, 2, 3);
-        story.snapshot();
-        assertThat(HexFormat.of().formatHex(backup(story.log))).isEqualTo(PINNED);
+        LogQueueModel model = node();
+        model.send(1, 2, 3);
+        model.snapshot();
+        assertThat(HexFormat.of().formatHex(backup(model.log))).isEqualTo(PINNED);
     }
 
     private static final String PINNED =

@@ -28,7 +28,7 @@ class BusyDiskTest {
 
     @Test
     @Tag("slow")
-    void everyOwnerFindsWhatTheLastOneLeft() {
+    void everyOwnerRecoversThePreviousState() {
         int interrupted = 0;
         for (long seed = 1; seed <= SCHEDULES; seed++) {
             Schedule schedule = new Schedule(seed);
@@ -45,8 +45,8 @@ class BusyDiskTest {
     private static final class Schedule {
         private final Random random;
         private final SimulatedDisk disk = new SimulatedDisk();
-        private final Deque<SnapshotDraft> noted = new ArrayDeque<>();
-        private @Nullable Work work;
+        private final Deque<SnapshotDraft> drafts = new ArrayDeque<>();
+        private @Nullable StalledTask work;
         int closedDuringWork;
 
         Schedule(long seed) {
@@ -57,90 +57,92 @@ class BusyDiskTest {
             byte[] left = new byte[0];
             for (int owner = 1; owner <= 5; owner++) {
                 SlowDisk slow = new SlowDisk(disk);
-                LogFixture f = LogFixture.open(slow, LogFixture.SMALL, QueueStory.BODIES);
-                QueueStory story = new QueueStory(f.log);
-                assertThat(Arrays.equals(QueueStory.encode(story.queues), left))
+                LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+                LogQueueModel model = new LogQueueModel(f.log);
+                assertThat(Arrays.equals(LogQueueModel.encode(model.queues), left))
                         .as("state of owner %s", owner)
                         .isTrue();
-                story.checkBodies("owner " + owner);
+                model.checkBodies("owner " + owner);
                 for (int step = 0; step < 80; step++) {
-                    step(story, slow);
+                    step(model, slow);
                 }
-                story.checkBodies("owner " + owner + ", before closing");
-                left = QueueStory.encode(story.queues);
-                Work unfinished = work;
+                model.checkBodies("owner " + owner + ", before closing");
+                left = LogQueueModel.encode(model.queues);
+                StalledTask unfinished = work;
                 if (unfinished != null) {
                     closedDuringWork += unfinished.done.isDone() ? 0 : 1;
-                    unfinished.goesOnWhenSomebodyWaits(Thread.currentThread());
+                    unfinished.resumeWhenBlocked(Thread.currentThread());
                 }
                 f.close();
                 work = null;
-                noted.clear();
+                drafts.clear();
             }
         }
 
-        private void step(QueueStory story, SlowDisk slow) {
-            long queue = random.nextInt(3) == 0 ? story.third : 1 + random.nextInt(2);
+        private void step(LogQueueModel model, SlowDisk slow) {
+            long queue = random.nextInt(3) == 0 ? model.third : 1 + random.nextInt(2);
             int choice = random.nextInt(100);
-            Work now = work;
-            if (now != null) {
-                now.goesOnWhenSomebodyWaits(Thread.currentThread());
+            StalledTask current = work;
+            if (current != null) {
+                current.resumeWhenBlocked(Thread.currentThread());
             }
             if (choice < 45) {
-                story.send(queue, 1 + random.nextInt(5), QueueStory.bytes(random));
+                model.send(queue, 1 + random.nextInt(5), LogQueueModel.bytes(random));
             } else if (choice < 73) {
-                story.take(queue, 1 + random.nextInt(8));
+                model.take(queue, 1 + random.nextInt(8));
             } else if (choice < 77) {
-                story.dropThird();
+                model.dropThird();
             } else if (choice < 85) {
-                noted.add(story.draft());
-            } else if (now == null) {
-                long tail = story.log.lastIndex() + 1;
-                story.log.append(LogFixture.entries(tail, tail + random.nextInt(30), 1, 300));
-                SnapshotDraft newest = random.nextInt(3) == 0 ? story.draft() : noted.poll();
+                drafts.add(model.draft());
+            } else if (current == null) {
+                long tail = model.log.lastIndex() + 1;
+                model.log.append(LogFixture.entries(tail, tail + random.nextInt(30), 1, 300));
+                SnapshotDraft newest = random.nextInt(3) == 0 ? model.draft() : drafts.poll();
                 SnapshotDraft draft = random.nextInt(3) == 0 ? null : newest;
-                Work begun = new Work(
-                        slow, random.nextInt(12), draft == null ? story.log::reclaim : () -> story.log.publish(draft));
-                begun.goesOnWhenSomebodyWaits(Thread.currentThread());
-                story.log.truncateFrom(tail);
-                work = begun;
+                StalledTask started = new StalledTask(
+                        slow, random.nextInt(12), draft == null ? model.log::reclaim : () -> model.log.publish(draft));
+                started.resumeWhenBlocked(Thread.currentThread());
+                model.log.truncateFrom(tail);
+                work = started;
             } else {
-                now.finish();
+                current.finish();
                 work = null;
             }
         }
     }
 
     /** A background disk task that blocks before one of its operations until it is resumed. */
-    private static final class Work {
-        private final CountDownLatch goesOn = new CountDownLatch(1);
-        private final CompletableFuture<Void> stands = new CompletableFuture<>();
+    private static final class StalledTask {
+        private final CountDownLatch resume = new CountDownLatch(1);
+        private final CompletableFuture<Void> stalled = new CompletableFuture<>();
         final CompletableFuture<Void> done;
         private boolean watched;
 
-        Work(SlowDisk disk, int operations, Runnable task) {
+        StalledTask(SlowDisk disk, int operations, Runnable task) {
             AtomicInteger left = new AtomicInteger(operations);
             Thread[] worker = new Thread[1];
             disk.before(operation -> Thread.currentThread() == worker[0] && left.getAndDecrement() == 0, () -> {
-                stands.complete(null);
-                SyncBesideAppendsTest.awaitQuietly(goesOn);
+                stalled.complete(null);
+                ConcurrentSyncTest.awaitQuietly(resume);
             });
-            done = SyncBesideAppendsTest.inOwnThread(() -> {
+            done = ConcurrentSyncTest.inNewThread(() -> {
                 worker[0] = Thread.currentThread();
                 task.run();
             });
-            CompletableFuture.anyOf(stands, done).handle((ended, error) -> null).join();
+            CompletableFuture.anyOf(stalled, done)
+                    .handle((ended, error) -> null)
+                    .join();
         }
 
         /** Resumes the task once the given thread blocks, because that thread may need a lock that the task holds. */
-        void goesOnWhenSomebodyWaits(Thread waiting) {
-            if (!done.isDone() && goesOn.getCount() > 0 && !watched) {
+        void resumeWhenBlocked(Thread waiting) {
+            if (!done.isDone() && resume.getCount() > 0 && !watched) {
                 watched = true;
                 Thread watch = new Thread(() -> {
                     while (!done.isDone()) {
                         Thread.State state = waiting.getState();
                         if (state == Thread.State.WAITING || state == Thread.State.BLOCKED) {
-                            goesOn.countDown();
+                            resume.countDown();
                         }
                         LockSupport.parkNanos(100_000);
                     }
@@ -151,7 +153,7 @@ class BusyDiskTest {
         }
 
         void finish() {
-            goesOn.countDown();
+            resume.countDown();
             try {
                 done.join();
             } catch (CompletionException e) {

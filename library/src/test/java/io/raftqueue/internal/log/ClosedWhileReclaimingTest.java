@@ -21,48 +21,48 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 class ClosedWhileReclaimingTest {
     @Test
-    void closingReturnsWhenNothingTouchesTheNextOwnersFilesAnyMore() throws Exception {
+    void closeWaitsForRunningCompaction() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         SlowDisk slow = new SlowDisk(disk);
-        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, QueueStory.BODIES);
-        twoOfThirtyRemainInCarriedFiles(f.log);
-        CountDownLatch copies = new CountDownLatch(1);
-        CountDownLatch goesOn = new CountDownLatch(1);
+        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        leaveTwoOfThirtyInCompactedFiles(f.log);
+        CountDownLatch compacting = new CountDownLatch(1);
+        CountDownLatch resume = new CountDownLatch(1);
         slow.before(operation -> operation.startsWith("create carried-"), () -> {
-            copies.countDown();
-            SyncBesideAppendsTest.awaitQuietly(goesOn);
+            compacting.countDown();
+            ConcurrentSyncTest.awaitQuietly(resume);
         });
-        CompletableFuture<Void> reclaiming = SyncBesideAppendsTest.inOwnThread(f.log::reclaim);
-        copies.await();
+        CompletableFuture<Void> reclaiming = ConcurrentSyncTest.inNewThread(f.log::reclaim);
+        compacting.await();
 
-        CompletableFuture<Void> closing = SyncBesideAppendsTest.inOwnThread(f::close);
+        CompletableFuture<Void> closing = ConcurrentSyncTest.inNewThread(f::close);
 
         assertThatThrownBy(() -> closing.get(200, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-        goesOn.countDown();
+        resume.countDown();
         closing.join();
         long operations = disk.operations();
         reclaiming.join();
         assertThatThrownBy(f.log::reclaim).hasMessageContaining("is closed");
         assertThat(disk.operations()).as("after the close").isEqualTo(operations);
-        QueueStory next = new QueueStory(LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES).log);
+        LogQueueModel next = new LogQueueModel(LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES).log);
         assertThat(next.waiting()).isEqualTo(2);
         next.checkBodies("the next owner");
     }
 
     /** An interrupt closes a reader's file, which cannot be reopened if it was deleted concurrently. */
     @Test
-    void aReaderWhoseFileIsDeletedUnderItFindsTheCopy() throws IOException {
+    void readerOfDeletedSegmentFindsCompactedCopy() throws IOException {
         SlowDisk slow = new SlowDisk(new SimulatedDisk());
-        LogFixture before = LogFixture.open(slow, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory story = new QueueStory(before.log);
-        story.send(2, 1, 33);
+        LogFixture before = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(before.log);
+        model.send(2, 1, 33);
         for (int i = 0; i < 100; i++) {
-            story.send(1, 4, 150);
+            model.send(1, 4, 150);
         }
-        story.take(1, 400);
-        story.snapshot();
+        model.take(1, 400);
+        model.snapshot();
         before.close(); // clears the caches
-        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, QueueStory.BODIES);
+        LogFixture f = LogFixture.open(slow, LogFixture.SMALL, LogQueueModel.BODIES);
         String first = SegmentHeader.fileName(1);
         slow.before(("read " + first)::equals, () -> {
             for (int i = 0; i < 4; i++) {
@@ -70,26 +70,26 @@ class ClosedWhileReclaimingTest {
             }
             throw new UncheckedIOException(new NoSuchFileException(first));
         });
-        new QueueStory(f.log).checkBodies("while the first file is deleted");
+        new LogQueueModel(f.log).checkBodies("while the first file is deleted");
         assertThat(f.log.failure()).isNull();
         assertThat(slow.list()).as("the first file was deleted").doesNotContain(first);
     }
 
-    private static void twoOfThirtyRemainInCarriedFiles(SegmentedLog log) {
-        QueueStory story = new QueueStory(log);
+    private static void leaveTwoOfThirtyInCompactedFiles(SegmentedLog log) {
+        LogQueueModel model = new LogQueueModel(log);
         for (int i = 0; i < 300; i++) {
             if (i % 10 == 3) {
-                story.send(2, 1, 33);
+                model.send(2, 1, 33);
             }
-            story.send(1, 4, 150);
+            model.send(1, 4, 150);
         }
-        story.take(1, 10_000);
-        story.snapshot();
+        model.take(1, 10_000);
+        model.snapshot();
         for (int i = 0; i < 4; i++) {
             log.reclaim();
         }
-        story.take(2, 28);
-        story.snapshot();
+        model.take(2, 28);
+        model.snapshot();
         log.reclaim();
     }
 }

@@ -14,7 +14,7 @@ class CrashAsFollowerTest {
     private static final int STEPS = 45;
     private static final Runnable NOTHING = () -> {};
 
-    private static SimulatedDisk left(SimulatedDisk disk, int pattern, long seed) {
+    private static SimulatedDisk afterCrash(SimulatedDisk disk, int pattern, long seed) {
         Random random = new Random(seed);
         return disk.crash(i -> switch (pattern) {
             case 0 -> false;
@@ -26,16 +26,16 @@ class CrashAsFollowerTest {
 
     @Test
     void powerCuts() {
-        int cuts = 0;
+        int truncations = 0;
         int installs = 0;
-        int places = 0;
+        int recoveries = 0;
         for (long seed = 1; seed <= 3; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            FollowerRun untroubled = new FollowerRun(seed);
-            untroubled.run(whole, STEPS, NOTHING);
-            cuts += untroubled.cuts;
-            installs += untroubled.installs;
-            for (long n = 1; n <= whole.operations(); n++) {
+            SimulatedDisk reference = new SimulatedDisk();
+            FollowerRun faultFree = new FollowerRun(seed);
+            faultFree.run(reference, STEPS, NOTHING);
+            truncations += faultFree.truncations;
+            installs += faultFree.installs;
+            for (long n = 1; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 FollowerRun run = new FollowerRun(seed);
                 try {
@@ -44,14 +44,14 @@ class CrashAsFollowerTest {
                     assertThat(stopped).hasMessageContaining("operation " + n);
                 }
                 for (int pattern = 0; pattern < 4; pattern++) {
-                    run.check(left(disk, pattern, n), "seed " + seed + " operation " + n + " pattern " + pattern);
-                    places++;
+                    run.check(afterCrash(disk, pattern, n), "seed " + seed + " operation " + n + " pattern " + pattern);
+                    recoveries++;
                 }
             }
         }
-        assertThat(cuts).as("truncations in the runs").isGreaterThan(5);
+        assertThat(truncations).as("truncations in the runs").isGreaterThan(5);
         assertThat(installs).as("snapshots installed in the runs").isGreaterThan(3);
-        assertThat(places).as("recoveries").isGreaterThan(2_000);
+        assertThat(recoveries).as("recoveries").isGreaterThan(2_000);
     }
 
     @Test
@@ -62,7 +62,7 @@ class CrashAsFollowerTest {
     }
 
     @Test
-    void powerCutsAfterALackOfMemory() {
+    void powerCutsAfterOutOfMemory() {
         powerCutsAfter(Fault.NO_MEMORY);
     }
 
@@ -70,35 +70,35 @@ class CrashAsFollowerTest {
      * Injects the fault at one operation, lets the node continue if it can, and cuts the power a few operations later.
      */
     private static int powerCutsAfter(Fault fault) {
-        int refusals = 0;
+        int rejections = 0;
         int cutLater = 0;
         for (long seed = 11; seed <= 12; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            new FollowerRun(seed).run(whole, STEPS, NOTHING);
-            for (long n = 1; n <= whole.operations(); n++) {
-                long struck = n;
-                SimulatedDisk disk = new SimulatedDisk().faultIn(struck, fault);
+            SimulatedDisk reference = new SimulatedDisk();
+            new FollowerRun(seed).run(reference, STEPS, NOTHING);
+            for (long n = 1; n <= reference.operations(); n++) {
+                long faultAt = n;
+                SimulatedDisk disk = new SimulatedDisk().faultIn(faultAt, fault);
                 boolean[] armed = new boolean[1];
                 FollowerRun run = new FollowerRun(seed);
                 try {
                     run.run(disk, STEPS, () -> {
-                        if (!armed[0] && disk.operations() >= struck) {
+                        if (!armed[0] && disk.operations() >= faultAt) {
                             armed[0] = true;
-                            disk.faultIn(1 + struck % 29, Fault.POWER_CUT);
+                            disk.faultIn(1 + faultAt % 29, Fault.POWER_CUT);
                         }
                     });
                 } catch (LogException stopped) {
-                    assertThat(stopped).isNotInstanceOf(DamagedLogException.class);
+                    assertThat(stopped).isNotInstanceOf(CorruptLogException.class);
                 } catch (OutOfMemoryError stopped) {
                     assertThat(fault).isEqualTo(Fault.NO_MEMORY); // on the Raft thread, which then terminates
                 } catch (SimulatedDisk.PowerCut stopped) {
                     cutLater++;
                 }
-                refusals += run.refusals;
-                run.check(left(disk, (int) (n % 4), n), "seed " + seed + ", " + fault + " at " + n);
+                rejections += run.rejections;
+                run.check(afterCrash(disk, (int) (n % 4), n), "seed " + seed + ", " + fault + " at " + n);
             }
         }
         assertThat(cutLater).as("power cuts after the fault").isGreaterThan(100);
-        return refusals;
+        return rejections;
     }
 }

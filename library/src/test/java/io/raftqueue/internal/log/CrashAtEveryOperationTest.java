@@ -18,7 +18,7 @@ class CrashAtEveryOperationTest {
      * Selects the unsynced data that survives: none, all, a seeded half, quarter or three quarters, only the newest, or
      * only the oldest.
      */
-    private static IntPredicate losing(int pattern, long seed) {
+    private static IntPredicate survivalPattern(int pattern, long seed) {
         Random random = new Random(seed * 31 + pattern);
         return switch (pattern) {
             case 0 -> n -> false;
@@ -32,12 +32,12 @@ class CrashAtEveryOperationTest {
     }
 
     @Test
-    void recoveryIsAPrefixThatHoldsAllThatWasDurable() {
+    void recoveredLogIsPrefixWithAllDurableEntries() {
         int recoveries = 0;
         for (long seed = 1; seed <= 6; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(whole);
-            for (long n = 1; n <= whole.operations(); n++) {
+            SimulatedDisk reference = new SimulatedDisk();
+            new RecordedRun(seed, STEPS).run(reference);
+            for (long n = 1; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
                 try {
@@ -47,7 +47,8 @@ class CrashAtEveryOperationTest {
                 }
                 for (int pattern = 0; pattern < 7; pattern++) {
                     run.check(
-                            disk.crash(losing(pattern, n)), "seed " + seed + " operation " + n + " pattern " + pattern);
+                            disk.crash(survivalPattern(pattern, n)),
+                            "seed " + seed + " operation " + n + " pattern " + pattern);
                     recoveries++;
                 }
             }
@@ -59,19 +60,19 @@ class CrashAtEveryOperationTest {
      * The next process reads what a killed one left in the page cache, and must fsync it before treating it as durable.
      */
     @Test
-    void aPowerCutSoonAfterAKilledProcessLosesNothingTheNextOneRestedOn() {
+    void powerCutAfterKillLosesNoRecoveredEntry() {
         for (long seed = 13; seed <= 14; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(whole);
-            for (long n = 20; n <= whole.operations(); n += 2) {
+            SimulatedDisk reference = new SimulatedDisk();
+            new RecordedRun(seed, STEPS).run(reference);
+            for (long n = 20; n <= reference.operations(); n += 2) {
                 for (long m = 1; m <= 4; m++) {
-                    killedThenCut(seed, n, m);
+                    killThenCutPower(seed, n, m);
                 }
             }
         }
     }
 
-    private static void killedThenCut(long seed, long n, long m) {
+    private static void killThenCutPower(long seed, long n, long m) {
         SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
         try {
             new RecordedRun(seed, STEPS).run(disk);
@@ -88,10 +89,10 @@ class CrashAtEveryOperationTest {
             assertThat(cut).hasMessageContaining("operation");
         }
         for (int pattern = 0; pattern < 4; pattern++) {
-            String story = "seed " + seed + " killed at " + n + ", cut " + m + " later, pattern " + pattern;
-            try (LogFixture after = LogFixture.open(disk.crash(losing(pattern, n)))) {
-                assertThat(after.log.lastIndex()).as(story).isEqualTo(last);
-                assertThat(after.log.term()).as(story).isBetween(term, term + 1);
+            String context = "seed " + seed + " killed at " + n + ", cut " + m + " later, pattern " + pattern;
+            try (LogFixture after = LogFixture.open(disk.crash(survivalPattern(pattern, n)))) {
+                assertThat(after.log.lastIndex()).as(context).isEqualTo(last);
+                assertThat(after.log.term()).as(context).isBetween(term, term + 1);
             }
         }
     }
@@ -99,9 +100,9 @@ class CrashAtEveryOperationTest {
     @Test
     void aSecondPowerCutDuringRecoveryLosesNothingEither() {
         for (long seed = 11; seed <= 12; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(whole);
-            for (long n = 1; n <= whole.operations(); n += 3) {
+            SimulatedDisk reference = new SimulatedDisk();
+            new RecordedRun(seed, STEPS).run(reference);
+            for (long n = 1; n <= reference.operations(); n += 3) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 RecordedRun run = new RecordedRun(seed, STEPS);
                 try {
@@ -110,12 +111,14 @@ class CrashAtEveryOperationTest {
                     assertThat(stopped).hasMessageContaining("operation " + n);
                 }
                 for (long m = 1; ; m++) {
-                    SimulatedDisk second = disk.crash(losing(2, n)).faultIn(m, Fault.POWER_CUT);
+                    SimulatedDisk second = disk.crash(survivalPattern(2, n)).faultIn(m, Fault.POWER_CUT);
                     try {
                         LogFixture.open(second);
                         break;
                     } catch (SimulatedDisk.PowerCut stopped) {
-                        run.check(second.crash(losing((int) (m % 7), m)), "seed " + seed + " cuts " + n + ", " + m);
+                        run.check(
+                                second.crash(survivalPattern((int) (m % 7), m)),
+                                "seed " + seed + " cuts " + n + ", " + m);
                     }
                 }
             }

@@ -24,23 +24,23 @@ class CrashWithMessagesTest {
         long durable;
         boolean failed;
 
-        void go(SimulatedDisk disk, long seed) {
-            LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
-            QueueStory story = new QueueStory(f.log);
+        void execute(SimulatedDisk disk, long seed) {
+            LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+            LogQueueModel model = new LogQueueModel(f.log);
             Random random = new Random(seed);
             for (int step = 0; step < STEPS; step++) {
                 try {
                     if (step % 23 == 22) {
-                        story.dropThird();
+                        model.dropThird();
                     } else {
-                        story.step(random);
+                        model.step(random);
                     }
-                } catch (NoSpaceException refused) {
+                } catch (NoSpaceException rejected) {
                     failed = true;
                     return;
                 } finally {
                     // An entry that was being written at the crash may survive, so its resulting state is recorded too.
-                    noteStates(story);
+                    recordStates(model);
                     durable = f.log.durableIndex();
                 }
             }
@@ -50,50 +50,51 @@ class CrashWithMessagesTest {
             }
         }
 
-        private void noteStates(QueueStory story) {
-            while (stateAfter.size() <= story.applied) {
-                stateAfter.add(QueueStory.encode(story.queues));
+        private void recordStates(LogQueueModel model) {
+            while (stateAfter.size() <= model.applied) {
+                stateAfter.add(LogQueueModel.encode(model.queues));
             }
         }
     }
 
-    private static void check(SimulatedDisk left, Run run, String what) {
-        LogFixture f = LogFixture.open(left, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory found = new QueueStory(f.log);
-        assertThat(found.applied).as(what).isGreaterThanOrEqualTo(run.durable);
+    private static void check(SimulatedDisk crashed, Run run, String context) {
+        LogFixture f = LogFixture.open(crashed, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel found = new LogQueueModel(f.log);
+        assertThat(found.applied).as(context).isGreaterThanOrEqualTo(run.durable);
         if (found.applied < run.stateAfter.size()) {
-            assertThat(QueueStory.encode(found.queues)).as(what).isEqualTo(run.stateAfter.get((int) found.applied));
+            assertThat(LogQueueModel.encode(found.queues)).as(context).isEqualTo(run.stateAfter.get((int)
+                    found.applied));
         }
-        found.checkBodies(what);
+        found.checkBodies(context);
         found.send(1, 3, 40);
         found.take(2, 2);
         found.snapshot();
         f.log.reclaim();
         f.log.reclaim();
         f.log.reclaim();
-        found.checkBodies(what + ", later");
-        new QueueStory(LogFixture.open(left.crash(n -> false), LogFixture.SMALL, QueueStory.BODIES).log)
-                .checkBodies(what + ", and again");
+        found.checkBodies(context + ", later");
+        new LogQueueModel(LogFixture.open(crashed.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES).log)
+                .checkBodies(context + ", and again");
     }
 
-    private static void everywhere(long seed, Fault fault) {
-        SimulatedDisk whole = new SimulatedDisk();
-        new Run().go(whole, seed);
-        for (long n = 1; n <= whole.operations(); n++) {
+    private static void injectAtEveryOperation(long seed, Fault fault) {
+        SimulatedDisk reference = new SimulatedDisk();
+        new Run().execute(reference, seed);
+        for (long n = 1; n <= reference.operations(); n++) {
             SimulatedDisk disk = new SimulatedDisk().faultIn(n, fault);
             Run run = new Run();
             try {
-                run.go(disk, seed);
+                run.execute(disk, seed);
             } catch (SimulatedDisk.PowerCut | LogException stopped) {
-                assertThat(stopped).isNotInstanceOf(DamagedLogException.class);
+                assertThat(stopped).isNotInstanceOf(CorruptLogException.class);
             }
             disk.faultIn(0, fault);
             for (int pattern = 0; pattern < 4; pattern++) {
                 Random random = new Random(n);
                 int kept = pattern;
-                SimulatedDisk left =
+                SimulatedDisk crashed =
                         disk.crash(i -> kept == 1 || kept == 2 && random.nextBoolean() || kept == 3 && i > 0);
-                check(left, run, fault + " seed " + seed + " operation " + n + " pattern " + pattern);
+                check(crashed, run, fault + " seed " + seed + " operation " + n + " pattern " + pattern);
             }
         }
     }
@@ -101,24 +102,24 @@ class CrashWithMessagesTest {
     @Test
     void powerCuts() {
         for (long seed = 1; seed <= 6; seed++) {
-            everywhere(seed, Fault.POWER_CUT);
+            injectAtEveryOperation(seed, Fault.POWER_CUT);
         }
     }
 
     @Test
     void errors() {
-        everywhere(31, Fault.IO_ERROR);
-        everywhere(32, Fault.IO_ERROR);
+        injectAtEveryOperation(31, Fault.IO_ERROR);
+        injectAtEveryOperation(32, Fault.IO_ERROR);
     }
 
     @Test
     void noSpace() {
-        everywhere(41, Fault.NO_SPACE);
-        everywhere(42, Fault.NO_SPACE);
+        injectAtEveryOperation(41, Fault.NO_SPACE);
+        injectAtEveryOperation(42, Fault.NO_SPACE);
     }
 
     @Test
     void shortWrites() {
-        everywhere(51, Fault.SHORT_WRITE);
+        injectAtEveryOperation(51, Fault.SHORT_WRITE);
     }
 }

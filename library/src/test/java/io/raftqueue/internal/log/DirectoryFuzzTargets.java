@@ -38,52 +38,52 @@ public final class DirectoryFuzzTargets {
             }
 
             @Override
-            public boolean takes(byte[] input) {
-                SimulatedDisk damaged = stopped.killed();
+            public boolean accepts(byte[] input) {
+                SimulatedDisk corrupted = stopped.killed();
                 if (input.length > 0) {
-                    damage(damaged, ByteBuffer.wrap(input));
+                    corrupt(corrupted, ByteBuffer.wrap(input));
                 }
-                boolean starts = serves.test(damaged.killed(), "damaged");
+                boolean starts = serves.test(corrupted.killed(), "damaged");
                 if (input.length % 4 == 1) { // only sometimes, because the inspector reads everything again
-                    inspects(damaged, starts);
+                    checkInspector(corrupted, starts);
                 }
                 return starts;
             }
 
             @Override
-            public long mostAllocated(int length) {
+            public long maxAllocatedBytes(int length) {
                 return 64L << 20; // segment and scan buffers, independent of the input
             }
         };
     }
 
     /** Checks that the inspector never throws and never reports as intact a directory that a node would reject. */
-    private static void inspects(SimulatedDisk damaged, boolean starts) {
-        LogInspector.Report report = LogInspector.of(damaged).verify();
-        if (report.whole() && !starts) {
+    private static void checkInspector(SimulatedDisk corrupted, boolean starts) {
+        LogInspector.Report report = LogInspector.of(corrupted).verify();
+        if (report.intact() && !starts) {
             throw new AssertionError(
                     "the inspector reports as intact a directory that does not start: " + report.lines());
         }
-        LogInspector.of(damaged).dump(line -> {});
+        LogInspector.of(corrupted).dump(line -> {});
     }
 
-    private static void damage(SimulatedDisk disk, ByteBuffer how) {
+    private static void corrupt(SimulatedDisk disk, ByteBuffer instructions) {
         List<String> names = disk.list();
-        String name = names.get((how.get() & 0xFF) % names.size());
+        String name = names.get((instructions.get() & 0xFF) % names.size());
         byte[] bytes = disk.bytes(name);
-        while (how.remaining() >= 4 && bytes.length > 0) {
-            int what = how.get() & 0xFF;
-            int at = (how.getShort() & 0xFFFF) * 2 % bytes.length;
-            int with = how.get() & 0xFF;
-            switch (what % 8) {
-                case 0 -> bytes[at] ^= (byte) with;
-                case 1 -> bytes[at] = (byte) with;
+        while (instructions.remaining() >= 4 && bytes.length > 0) {
+            int operation = instructions.get() & 0xFF;
+            int at = (instructions.getShort() & 0xFFFF) * 2 % bytes.length;
+            int operand = instructions.get() & 0xFF;
+            switch (operation % 8) {
+                case 0 -> bytes[at] ^= (byte) operand;
+                case 1 -> bytes[at] = (byte) operand;
                 case 2 -> bytes = Arrays.copyOf(bytes, at);
-                case 3 -> bytes = Arrays.copyOf(bytes, bytes.length + with * 64);
-                case 4 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + 1 + with * 8), (byte) 0);
-                case 5 -> bytes[(at + 1) % bytes.length] ^= (byte) with;
-                case 6 -> System.arraycopy(bytes, at, bytes, 0, Math.min(with, bytes.length - at));
-                default -> System.arraycopy(bytes, 0, bytes, at, Math.min(with, bytes.length - at));
+                case 3 -> bytes = Arrays.copyOf(bytes, bytes.length + operand * 64);
+                case 4 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + 1 + operand * 8), (byte) 0);
+                case 5 -> bytes[(at + 1) % bytes.length] ^= (byte) operand;
+                case 6 -> System.arraycopy(bytes, at, bytes, 0, Math.min(operand, bytes.length - at));
+                default -> System.arraycopy(bytes, 0, bytes, at, Math.min(operand, bytes.length - at));
             }
         }
         disk.put(name, bytes);

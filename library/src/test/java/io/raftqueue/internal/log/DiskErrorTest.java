@@ -18,34 +18,34 @@ class DiskErrorTest {
     private static final int SEQUENCES = 400;
 
     private static void atEveryOperation(long seed, Fault fault) {
-        SimulatedDisk whole = new SimulatedDisk();
-        new RecordedRun(seed, STEPS).run(whole);
+        SimulatedDisk reference = new SimulatedDisk();
+        new RecordedRun(seed, STEPS).run(reference);
         int failed = 0;
-        for (long n = 1; n <= whole.operations(); n++) {
+        for (long n = 1; n <= reference.operations(); n++) {
             SimulatedDisk disk = new SimulatedDisk();
             RecordedRun run = new RecordedRun(seed, STEPS);
-            String story = "seed " + seed + ", " + fault + " at operation " + n;
+            String context = "seed " + seed + ", " + fault + " at operation " + n;
             disk.faultIn(n, fault);
             try {
                 run.run(disk);
             } catch (LogException e) {
                 failed++;
-                assertThat(e).as(story).isInstanceOfAny(LogFailedException.class, NoSpaceException.class);
+                assertThat(e).as(context).isInstanceOfAny(LogFailedException.class, NoSpaceException.class);
             }
             disk.faultIn(0, fault);
-            run.check(disk.crash(i -> false), story);
+            run.check(disk.crash(i -> false), context);
         }
         assertThat(failed).isGreaterThan(100);
     }
 
     @Test
-    void anErrorAtAnyOperationNeverCostsWhatWasDurable() {
+    void ioErrorAtAnyOperationLosesNoDurableEntry() {
         atEveryOperation(21, Fault.IO_ERROR);
         atEveryOperation(22, Fault.IO_ERROR);
     }
 
     @Test
-    void noRoomAtAnyOperationNeverCostsWhatWasDurable() {
+    void fullDiskAtAnyOperationLosesNoDurableEntry() {
         atEveryOperation(23, Fault.NO_SPACE);
     }
 
@@ -54,11 +54,11 @@ class DiskErrorTest {
      * writing it. The next process reads that data and must not assume that it is durable.
      */
     @Test
-    void whatAStartAfterAnErrorRestsOnIsOnTheDisk() {
+    void stateRecoveredAfterIoErrorIsDurable() {
         for (long seed = 25; seed <= 26; seed++) {
-            SimulatedDisk whole = new SimulatedDisk();
-            new RecordedRun(seed, STEPS).run(whole);
-            for (long n = 20; n <= whole.operations(); n++) {
+            SimulatedDisk reference = new SimulatedDisk();
+            new RecordedRun(seed, STEPS).run(reference);
+            for (long n = 20; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.IO_ERROR);
                 try {
                     new RecordedRun(seed, STEPS).run(disk);
@@ -67,10 +67,10 @@ class DiskErrorTest {
                 }
                 LogFixture next = LogFixture.open(disk.restarted());
                 try (LogFixture after = LogFixture.open(disk.crash(i -> false))) {
-                    String story = "seed " + seed + ", error at operation " + n;
-                    assertThat(after.log.lastIndex()).as(story).isEqualTo(next.log.durableIndex());
-                    assertThat(after.log.term()).as(story).isEqualTo(next.log.term());
-                    assertThat(after.log.votedFor()).as(story).isEqualTo(next.log.votedFor());
+                    String context = "seed " + seed + ", error at operation " + n;
+                    assertThat(after.log.lastIndex()).as(context).isEqualTo(next.log.durableIndex());
+                    assertThat(after.log.term()).as(context).isEqualTo(next.log.term());
+                    assertThat(after.log.votedFor()).as(context).isEqualTo(next.log.votedFor());
                 }
             }
         }
@@ -81,7 +81,7 @@ class DiskErrorTest {
      * the next recovery finds nothing to overwrite.
      */
     @Test
-    void whatAStartCutOffStaysAwayThoughItsFsyncFailed() {
+    void discardedTailStaysDiscardedAfterFailedFsync() {
         int failed = 0;
         for (int torn = 0; torn < 12; torn++) {
             for (long n = 1; n <= 24; n++) {
@@ -115,37 +115,37 @@ class DiskErrorTest {
      * Each process ends with a fault, sometimes during startup. The machine either keeps running or loses power too.
      */
     @Test
-    void whatWasDurableOutlivesFaultsInAnyOrder() {
+    void durableEntriesSurviveFaultsInAnyOrder() {
         Fault[] faults = {Fault.IO_ERROR, Fault.IO_ERROR, Fault.POWER_CUT, Fault.NO_MEMORY};
         for (long seed = 1; seed <= SEQUENCES; seed++) {
             Random random = new Random(seed);
             RecordedRun run = new RecordedRun(seed, 40);
             SimulatedDisk disk = new SimulatedDisk();
-            StringBuilder story = new StringBuilder("seed " + seed);
-            for (int life = 0; life < 8; life++) {
+            StringBuilder context = new StringBuilder("seed " + seed);
+            for (int restart = 0; restart < 8; restart++) {
                 Fault fault = faults[random.nextInt(faults.length)];
                 int at = 1 + random.nextInt(random.nextBoolean() ? 120 : 24);
-                story.append(", ").append(fault).append(" at ").append(at);
+                context.append(", ").append(fault).append(" at ").append(at);
                 try {
-                    run.goOn(disk.faultIn(at, fault), story.toString());
-                } catch (DamagedLogException refused) {
-                    throw new AssertionError(story.toString(), refused);
+                    run.resume(disk.faultIn(at, fault), context.toString());
+                } catch (CorruptLogException rejected) {
+                    throw new AssertionError(context.toString(), rejected);
                 } catch (LogFailedException | SimulatedDisk.PowerCut | OutOfMemoryError stopped) {
-                    story.append(" (").append(stopped.getMessage(), 0, 10).append(")");
+                    context.append(" (").append(stopped.getMessage(), 0, 10).append(")");
                 }
                 boolean powerCut = random.nextInt(3) == 0;
-                story.append(powerCut ? ", no power" : "");
+                context.append(powerCut ? ", no power" : "");
                 disk = powerCut ? disk.crash(i -> random.nextBoolean()) : disk.restarted();
             }
-            run.check(disk.crash(i -> false), story.toString());
+            run.check(disk.crash(i -> false), context.toString());
         }
     }
 
     @Test
     void shortWritesAreContinued() {
-        SimulatedDisk whole = new SimulatedDisk();
-        new RecordedRun(24, STEPS).run(whole);
-        for (long n = 1; n <= whole.operations(); n++) {
+        SimulatedDisk reference = new SimulatedDisk();
+        new RecordedRun(24, STEPS).run(reference);
+        for (long n = 1; n <= reference.operations(); n++) {
             SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.SHORT_WRITE);
             RecordedRun run = new RecordedRun(24, STEPS);
             run.run(disk);
@@ -154,11 +154,11 @@ class DiskErrorTest {
     }
 
     @Test
-    void afterAnErrorEveryCallThrowsAndTheListenerKnowsOnce() {
+    void afterAnErrorEveryCallThrowsAndListenerIsNotifiedOnce() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
-        List<Throwable> told = new ArrayList<>();
-        f.log.onFailure(told::add);
+        List<Throwable> reported = new ArrayList<>();
+        f.log.onFailure(reported::add);
         f.log.append(LogFixture.entries(1, 3, 1, 10));
         disk.faultIn(1, Fault.IO_ERROR);
         assertThatThrownBy(f.log::sync)
@@ -171,7 +171,7 @@ class DiskErrorTest {
         assertThatThrownBy(() -> f.log.append(LogFixture.entries(4, 4, 1, 10))).hasMessageContaining("failed before");
         assertThatThrownBy(() -> f.log.saveTermAndVote(9, null)).hasMessageContaining("failed before");
         assertThatThrownBy(() -> f.log.truncateFrom(2)).hasMessageContaining("failed before");
-        assertThat(told)
+        assertThat(reported)
                 .singleElement()
                 .asString()
                 .contains("syncing entries 1 to 3", "Input/output error", "restart the node");
@@ -180,7 +180,7 @@ class DiskErrorTest {
 
     /** The page cache may have dropped the data of the failed fsync. */
     @Test
-    void afterAnFsyncWithoutRoomEverythingIsWrittenAgain() {
+    void entriesAreRewrittenAfterFsyncOnFullDisk() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 300));
@@ -188,7 +188,7 @@ class DiskErrorTest {
         disk.faultIn(1, Fault.NO_SPACE);
         assertThatThrownBy(f.log::sync).isInstanceOf(NoSpaceException.class).hasMessageContaining("entries 1 to 6");
         assertThat(f.log.tryAppend(LogFixture.entries(7, 7, 1, 300))).isFalse();
-        assertThat(f.log.roomFor(1)).isFalse();
+        assertThat(f.log.hasSpaceFor(1)).isFalse();
         assertThat(f.log.entry(4)).isNotNull();
 
         f.log.sync();
@@ -200,34 +200,34 @@ class DiskErrorTest {
     }
 
     @Test
-    void noRoomForTheNextSegmentIsARefusalThatHealsByItself() {
+    void appendsAreRejectedUntilNextSegmentFits() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 2, 1, 100));
         disk.capacity(disk.totalBytes() - disk.usableBytes());
-        long refusedAt = 0;
-        for (long i = 3; refusedAt == 0; i++) {
+        long rejectedAt = 0;
+        for (long i = 3; rejectedAt == 0; i++) {
             try {
                 f.log.append(LogFixture.entries(i, i, 1, 500));
             } catch (NoSpaceException e) {
                 assertThat(e).hasMessageContaining("entry " + i + " was not written");
-                refusedAt = i;
+                rejectedAt = i;
             }
         }
-        assertThat(f.log.lastIndex()).isEqualTo(refusedAt - 1);
+        assertThat(f.log.lastIndex()).isEqualTo(rejectedAt - 1);
         assertThat(f.log.failure()).isNull();
         f.log.saveTermAndVote(5, null);
         f.log.sync();
-        assertThat(f.log.durableIndex()).isEqualTo(refusedAt - 1);
-        long refused = refusedAt;
-        assertThatThrownBy(() -> f.log.append(LogFixture.entries(refused, refused + 30, 5, 500)))
+        assertThat(f.log.durableIndex()).isEqualTo(rejectedAt - 1);
+        long rejected = rejectedAt;
+        assertThatThrownBy(() -> f.log.append(LogFixture.entries(rejected, rejected + 30, 5, 500)))
                 .isInstanceOf(NoSpaceException.class);
         disk.capacity(1 << 30);
-        f.log.append(LogFixture.entries(refused, refused + 30, 5, 500));
+        f.log.append(LogFixture.entries(rejected, rejected + 30, 5, 500));
         f.log.sync();
         f.close();
         try (LogFixture again = LogFixture.open(disk.crash(n -> false))) {
-            assertThat(again.log.lastIndex()).isEqualTo(refused + 30);
+            assertThat(again.log.lastIndex()).isEqualTo(rejected + 30);
         }
     }
 }

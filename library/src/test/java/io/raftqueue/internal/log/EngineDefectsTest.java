@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class EngineDefectsTest {
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     @Test
@@ -34,7 +34,7 @@ class EngineDefectsTest {
         f.log.append(LogFixture.entries(1, 3, 1, 100));
         f.log.sync();
         assertThat(disk.trace())
-                .filteredOn(op -> !op.contains(DurableMark.NAME))
+                .filteredOn(op -> !op.contains(DurableWatermark.NAME))
                 .last()
                 .isEqualTo("force log-000000000001.seg");
         assertThat(LogFixture.open(disk.crash(n -> false)).log.lastIndex()).isEqualTo(3);
@@ -56,16 +56,16 @@ class EngineDefectsTest {
     }
 
     @Test
-    void aSnapshotIsOnDiskBeforeAnythingItReplacesGoes() {
+    void snapshotIsDurableBeforeSegmentsAreDeleted() {
         SimulatedDisk disk = new SimulatedDisk(true);
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 50; i++) {
-            story.send(1, 1, 200);
+            model.send(1, 1, 200);
         }
-        story.take(1, 50);
+        model.take(1, 50);
         int before = disk.trace().size();
-        story.snapshot();
+        model.snapshot();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();
         }
@@ -82,14 +82,14 @@ class EngineDefectsTest {
     }
 
     @Test
-    void nothingIsAppliedTwiceAfterACrashBehindASnapshot() {
+    void nothingIsAppliedTwiceAfterSnapshotAndCrash() {
         SimulatedDisk disk = new SimulatedDisk();
-        QueueStory story = new QueueStory(open(disk).log);
+        LogQueueModel model = new LogQueueModel(open(disk).log);
         for (int i = 0; i < 20; i++) {
-            story.send(1, 1, 50);
+            model.send(1, 1, 50);
         }
-        story.snapshot();
-        QueueStory again = new QueueStory(open(disk.crash(n -> false)).log);
+        model.snapshot();
+        LogQueueModel again = new LogQueueModel(open(disk.crash(n -> false)).log);
         assertThat(again.applied).isEqualTo(20);
         assertThat(again.queues.get(1L)).containsExactly(1, 21);
         assertThat(again.log.entry(20)).as("the entries may still be there").isNotNull();
@@ -102,9 +102,9 @@ class EngineDefectsTest {
         f.log.append(LogFixture.entries(1, 10, 1, 100));
         f.close();
         for (int at : new int[] {SegmentHeader.BYTES + 8, SegmentHeader.BYTES + 60}) {
-            SimulatedDisk damaged = disk.killed();
-            damaged.flip(SegmentHeader.fileName(1), at, 16);
-            assertThatThrownBy(() -> LogFixture.open(damaged)).isInstanceOf(DamagedLogException.class);
+            SimulatedDisk corrupted = disk.killed();
+            corrupted.flip(SegmentHeader.fileName(1), at, 16);
+            assertThatThrownBy(() -> LogFixture.open(corrupted)).isInstanceOf(CorruptLogException.class);
         }
     }
 
@@ -112,12 +112,12 @@ class EngineDefectsTest {
     void droppingThePrefixCopiesNothing() {
         SimulatedDisk disk = new SimulatedDisk(true);
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 200; i++) {
-            story.send(1, 1, 200);
+            model.send(1, 1, 200);
         }
-        story.take(1, 200);
-        story.snapshot();
+        model.take(1, 200);
+        model.snapshot();
         f.log.reclaim();
         f.log.reclaim();
         int before = disk.trace().size();
@@ -128,7 +128,7 @@ class EngineDefectsTest {
     }
 
     @Test
-    void aSecondProcessIsRefusedAtOnce(@TempDir Path directory) throws Exception {
+    void secondProcessIsRejectedImmediately(@TempDir Path directory) throws Exception {
         Process holder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -150,7 +150,7 @@ class EngineDefectsTest {
     }
 
     @Test
-    void aRefusedSecondNodeOfTheSameProcessDoesNotGiveTheLockAway(@TempDir Path directory) throws Exception {
+    void rejectedNodeInSameProcessDoesNotReleaseTheLock(@TempDir Path directory) throws Exception {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory))) {
             assertThatThrownBy(() -> LogFixture.open(NioDirectory.open(directory)))
                     .isInstanceOf(DirectoryInUseException.class);
@@ -163,8 +163,8 @@ class EngineDefectsTest {
                             directory.toString())
                     .redirectErrorStream(true)
                     .start();
-            String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            assertThat(said).contains("DirectoryInUseException").doesNotContain("held");
+            String output = new String(other.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            assertThat(output).contains("DirectoryInUseException").doesNotContain("held");
             assertThat(other.waitFor()).isEqualTo(1);
             assertThat(f.log.failure()).isNull();
         }
@@ -206,7 +206,7 @@ class EngineDefectsTest {
 
     @Test
     void anInstalledSnapshotSurvivesTheNextRestart() {
-        QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
         leader.send(1, 5, 40);
         leader.snapshot();
         SimulatedDisk disk = new SimulatedDisk();
@@ -216,13 +216,13 @@ class EngineDefectsTest {
             receiver.write(0, source.read(0, 1 << 20));
         }
         receiver.install();
-        QueueStory follower = new QueueStory(f.log);
+        LogQueueModel follower = new LogQueueModel(f.log);
         follower.send(1, 1, 10);
         f.log.sync();
         SimulatedDisk next = disk;
         for (int restart = 1; restart <= 3; restart++) {
             next = next.crash(n -> false);
-            QueueStory again = new QueueStory(open(next).log);
+            LogQueueModel again = new LogQueueModel(open(next).log);
             assertThat(again.log.lastIndex()).isEqualTo(2);
             assertThat(again.queues.get(1L)).containsExactly(1, 7);
             again.checkBodies("restart " + restart);
@@ -230,21 +230,21 @@ class EngineDefectsTest {
     }
 
     @Test
-    void leftOversOfWhatWasNotPublishedAreIgnored() {
+    void unpublishedTemporaryFilesAreIgnored() {
         SimulatedDisk disk = new SimulatedDisk();
-        QueueStory story = new QueueStory(open(disk).log);
-        story.send(1, 3, 40);
-        story.snapshot();
-        story.send(1, 3, 40);
-        story.log.sync();
-        SimulatedDisk left = disk.crash(n -> false);
-        left.put(SnapshotFile.fileName(2) + ".tmp", new byte[10]);
-        left.put("log-000000000001.idx.tmp", new byte[0]);
-        left.put("carried-000000000001.seg.tmp", new byte[100]);
-        QueueStory again = new QueueStory(open(left).log);
+        LogQueueModel model = new LogQueueModel(open(disk).log);
+        model.send(1, 3, 40);
+        model.snapshot();
+        model.send(1, 3, 40);
+        model.log.sync();
+        SimulatedDisk crashed = disk.crash(n -> false);
+        crashed.put(SnapshotFile.fileName(2) + ".tmp", new byte[10]);
+        crashed.put("log-000000000001.idx.tmp", new byte[0]);
+        crashed.put("carried-000000000001.seg.tmp", new byte[100]);
+        LogQueueModel again = new LogQueueModel(open(crashed).log);
         assertThat(again.queues.get(1L)).containsExactly(1, 7);
         again.checkBodies("with left-overs");
-        assertThat(left.list()).noneMatch(name -> name.endsWith(".tmp"));
+        assertThat(crashed.list()).noneMatch(name -> name.endsWith(".tmp"));
     }
 
     @Test
@@ -263,13 +263,13 @@ class EngineDefectsTest {
     }
 
     @Test
-    void aSnapshotWeighsTheSameWhateverWaits() throws IOException {
+    void snapshotSizeIsIndependentOfBacklog() throws IOException {
         List<Long> sizes = new ArrayList<>();
         for (int waiting : new int[] {10, 1000}) {
             SimulatedDisk disk = new SimulatedDisk();
-            QueueStory story = new QueueStory(open(disk).log);
-            story.send(1, waiting, 200);
-            story.snapshot();
+            LogQueueModel model = new LogQueueModel(open(disk).log);
+            model.send(1, waiting, 200);
+            model.snapshot();
             try (DiskFile snapshot = disk.open(SnapshotFile.fileName(1))) {
                 sizes.add(snapshot.size());
             }

@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * Fuzzes one file of the data directory. The first input byte selects whether the rest gets valid checksums
- * ({@link Seals}) before it is read.
+ * ({@link ChecksumFixups}) before it is read.
  */
 final class FileFuzzTarget implements FuzzTarget {
     /** Reads a file. Returns false if it was rejected. */
@@ -18,21 +18,21 @@ final class FileFuzzTarget implements FuzzTarget {
         boolean takes(byte[] file) throws IOException;
     }
 
-    interface Seal {
+    interface ChecksumFixer {
         void put(byte[] file);
     }
 
     private final List<byte[]> seeds = new ArrayList<>();
-    private final Seal seal;
+    private final ChecksumFixer fixer;
     private final Reader reader;
 
-    FileFuzzTarget(List<byte[]> files, Seal seal, Reader reader) {
+    FileFuzzTarget(List<byte[]> files, ChecksumFixer fixer, Reader reader) {
         for (byte[] file : files) {
             byte[] seed = new byte[1 + file.length];
             System.arraycopy(file, 0, seed, 1, file.length);
             seeds.add(seed);
         }
-        this.seal = seal;
+        this.fixer = fixer;
         this.reader = reader;
     }
 
@@ -42,17 +42,17 @@ final class FileFuzzTarget implements FuzzTarget {
     }
 
     @Override
-    public boolean takes(byte[] input) {
+    public boolean accepts(byte[] input) {
         if (input.length == 0) {
             return false;
         }
         byte[] file = Arrays.copyOfRange(input, 1, input.length);
         if ((input[0] & 1) != 0) {
-            seal.put(file);
+            fixer.put(file);
         }
         try {
             return reader.takes(file);
-        } catch (DamagedLogException | WrongDirectoryException e) {
+        } catch (CorruptLogException | WrongDirectoryException e) {
             if (!e.getMessage().contains("/simulated")) {
                 throw new AssertionError("the message does not name the path", e);
             }
@@ -63,7 +63,7 @@ final class FileFuzzTarget implements FuzzTarget {
     }
 
     @Override
-    public long mostAllocated(int length) {
+    public long maxAllocatedBytes(int length) {
         return (32L << 20) + 1024L * length; // segment and scan buffers
     }
 
@@ -74,9 +74,9 @@ final class FileFuzzTarget implements FuzzTarget {
                 .toList();
     }
 
-    static void check(boolean holds, String what) {
-        if (!holds) {
-            throw new AssertionError("the file was accepted, but this check failed: " + what);
+    static void check(boolean condition, String description) {
+        if (!condition) {
+            throw new AssertionError("the file was accepted, but this check failed: " + description);
         }
     }
 }

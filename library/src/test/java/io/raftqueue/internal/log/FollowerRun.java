@@ -1,6 +1,6 @@
 package io.raftqueue.internal.log;
 
-import static io.raftqueue.internal.log.LogFixture.apart;
+import static io.raftqueue.internal.log.LogFixture.runAsBackgroundTask;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.consensus.Entry;
@@ -19,117 +19,117 @@ import org.jspecify.annotations.Nullable;
  * {@link #check} then verifies the directory.
  */
 final class FollowerRun {
-    private static final int MOST_PIECES = 60;
+    private static final int MAX_CHUNKS = 60;
 
     private final Random random;
-    private final QueueStory leader;
+    private final LogQueueModel leader;
     /** The leader's state after each entry. */
     private final List<byte[]> states = new ArrayList<>(List.of(new byte[0]));
     /** The follower's expected log if nothing is lost. */
     private List<Entry> written = new ArrayList<>();
 
     private long term = 1;
-    private long floor;
+    private long durableFloor;
     private long committed;
     private long installing;
-    private long promisedTerm;
-    private @Nullable UUID promisedVote;
-    private long termUnderWay;
-    private @Nullable UUID voteUnderWay;
+    private long savedTerm;
+    private @Nullable UUID savedVote;
+    private long pendingTerm;
+    private @Nullable UUID pendingVote;
 
-    int cuts;
+    int truncations;
     int installs;
-    int refusals;
+    int rejections;
 
     FollowerRun(long seed) {
         random = new Random(seed);
-        leader = new QueueStory(LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, QueueStory.BODIES).log);
+        leader = new LogQueueModel(LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, LogQueueModel.BODIES).log);
     }
 
     void run(SimulatedDisk disk, int steps, Runnable afterEachStep) {
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory own = new QueueStory(f.log);
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel follower = new LogQueueModel(f.log);
         for (int step = 0; step < steps; step++) {
             try {
-                step(f.log, own);
-            } catch (NoSpaceException refused) {
-                refusals++;
+                step(f.log, follower);
+            } catch (NoSpaceException rejected) {
+                rejections++;
             }
             afterEachStep.run();
         }
         f.close();
-        floor = written.size();
+        durableFloor = written.size();
     }
 
-    private void step(SegmentedLog log, QueueStory own) {
+    private void step(SegmentedLog log, LogQueueModel follower) {
         int choice = random.nextInt(100);
         if (choice < 40) {
-            leaderGoesOn(1 + random.nextInt(4));
-            follow(log, own, leader.applied);
+            advanceLeader(1 + random.nextInt(4));
+            follow(log, follower, leader.applied);
         } else if (choice < 52) {
             lead(log);
         } else if (choice < 60) {
             log.sync();
-            floor = log.durableIndex();
+            durableFloor = log.durableIndex();
         } else if (choice < 66) {
-            promise(log, ++term, random.nextBoolean() ? new UUID(random.nextLong(), 1) : null);
+            saveTermAndVote(log, ++term, random.nextBoolean() ? new UUID(random.nextLong(), 1) : null);
         } else if (choice < 71) {
-            own.note();
+            follower.draftForLater();
         } else if (choice < 78) {
-            apart(own::publishNoted);
+            runAsBackgroundTask(follower::publishPending);
         } else if (choice < 92) {
-            apart(log::reclaim);
+            runAsBackgroundTask(log::reclaim);
         } else {
-            leaderGoesOn(10 + random.nextInt(20));
+            advanceLeader(10 + random.nextInt(20));
             leader.snapshot();
-            install(log, own);
+            install(log, follower);
         }
     }
 
-    private void leaderGoesOn(int entries) {
+    private void advanceLeader(int entries) {
         if (random.nextInt(3) == 0) {
             leader.log.saveTermAndVote(++term, null);
         }
         for (int i = 0; i < entries; i++) {
             long queue = random.nextInt(3) == 0 ? leader.third : 1 + random.nextInt(2);
             if (random.nextInt(5) < 3) {
-                leader.send(queue, 1 + random.nextInt(4), QueueStory.bytes(random));
+                leader.send(queue, 1 + random.nextInt(4), LogQueueModel.bytes(random));
             } else if (random.nextInt(8) > 0) {
                 leader.take(queue, 1 + random.nextInt(5));
             } else {
                 leader.dropThird();
             }
-            states.add(QueueStory.encode(leader.queues));
+            states.add(LogQueueModel.encode(leader.queues));
         }
     }
 
     /** Makes the follower lead briefly and append entries that never reach a majority. */
     private void lead(SegmentedLog log) {
-        promise(log, ++term, null);
+        saveTermAndVote(log, ++term, null);
         long first = log.lastIndex() + 1;
         append(log, LogFixture.entries(first, first + random.nextInt(12), term, 20 + random.nextInt(400)));
     }
 
     /** Replicates the leader's entries up to the index, replacing conflicting ones, and commits them. */
-    private void follow(SegmentedLog log, QueueStory own, long index) {
+    private void follow(SegmentedLog log, LogQueueModel follower, long index) {
         if (leader.log.term() > log.term()) {
-            promise(log, leader.log.term(), null);
+            saveTermAndVote(log, leader.log.term(), null);
         }
         long next = committed + 1;
         while (next <= Math.min(index, log.lastIndex()) && log.termAt(next) == leader.log.termAt(next)) {
             next++;
         }
         if (next <= log.lastIndex()) {
-            floor = Math.min(floor, next - 1);
+            durableFloor = Math.min(durableFloor, next - 1);
             log.truncateFrom(next);
             written = new ArrayList<>(written.subList(0, (int) next - 1));
-            cuts++;
+            truncations++;
         }
         append(log, leader.log.entries(next, index, Integer.MAX_VALUE));
         log.sync();
-        floor = log.durableIndex();
+        durableFloor = log.durableIndex();
         committed = index;
-        own.applyTo(index);
+        follower.applyTo(index);
     }
 
     private void append(SegmentedLog log, List<Entry> entries) {
@@ -138,31 +138,31 @@ final class FollowerRun {
         written.addAll(entries);
         try {
             log.append(entries);
-        } catch (NoSpaceException refused) {
+        } catch (NoSpaceException rejected) {
             written = before;
-            throw refused;
+            throw rejected;
         } finally {
-            floor = Math.max(floor, log.durableIndex());
+            durableFloor = Math.max(durableFloor, log.durableIndex());
         }
     }
 
-    private void promise(SegmentedLog log, long newTerm, @Nullable UUID vote) {
-        termUnderWay = newTerm;
-        voteUnderWay = vote;
+    private void saveTermAndVote(SegmentedLog log, long newTerm, @Nullable UUID vote) {
+        pendingTerm = newTerm;
+        pendingVote = vote;
         log.saveTermAndVote(newTerm, vote);
-        promisedTerm = newTerm;
-        promisedVote = vote;
+        savedTerm = newTerm;
+        savedVote = vote;
     }
 
-    private void install(SegmentedLog log, QueueStory own) {
+    private void install(SegmentedLog log, LogQueueModel follower) {
         if (leader.log.term() > log.term()) {
-            promise(log, leader.log.term(), null);
+            saveTermAndVote(log, leader.log.term(), null);
         }
-        List<MessageRange> taken = takenLately();
+        List<MessageRange> taken = randomTakenRanges();
         IncomingSnapshot receiver = log.receiveSnapshot();
-        apart(() -> {
+        runAsBackgroundTask(() -> {
             try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> taken)) {
-                for (int i = 0; i < MOST_PIECES && !receiver.complete(); i++) {
+                for (int i = 0; i < MAX_CHUNKS && !receiver.complete(); i++) {
                     receiver.write(receiver.offset(), source.read(receiver.offset(), 2000));
                 }
             }
@@ -175,21 +175,21 @@ final class FollowerRun {
         StoredSnapshot installed;
         try {
             installed = receiver.install();
-        } catch (NoSpaceException refused) {
+        } catch (NoSpaceException rejected) {
             installing = 0;
-            throw refused;
+            throw rejected;
         }
         if (installed != null) {
-            own.load(installed);
+            follower.load(installed);
             written = new ArrayList<>(leader.log.entries(1, installed.index(), Integer.MAX_VALUE));
-            floor = installed.index();
+            durableFloor = installed.index();
             committed = installed.index();
             installs++;
             for (MessageRange range : taken) {
                 assertThat(log.holds(range)).as("%s, requested", range).isTrue();
                 for (long id = range.firstId(); id < range.end(); id++) {
                     byte[] body = log.body(range.queueUid(), id);
-                    assertThat(body).isEqualTo(QueueStory.body(range.queueUid(), id, body.length));
+                    assertThat(body).isEqualTo(LogQueueModel.body(range.queueUid(), id, body.length));
                 }
             }
         }
@@ -197,55 +197,59 @@ final class FollowerRun {
     }
 
     /** Picks ranges of taken messages to request. The leader never reclaims, so it has all of them. */
-    private List<MessageRange> takenLately() {
+    private List<MessageRange> randomTakenRanges() {
         List<MessageRange> taken = new ArrayList<>();
-        leader.queues.forEach((uid, figures) -> {
-            if (figures[0] > 1 && random.nextInt(3) > 0) {
-                long first = 1 + random.nextLong(figures[0] - 1);
-                taken.add(new MessageRange(uid, first, 1 + random.nextLong(figures[0] - first)));
+        leader.queues.forEach((uid, counters) -> {
+            if (counters[0] > 1 && random.nextInt(3) > 0) {
+                long first = 1 + random.nextLong(counters[0] - 1);
+                taken.add(new MessageRange(uid, first, 1 + random.nextLong(counters[0] - first)));
             }
         });
         return taken;
     }
 
     /** Recovers the directory, compares it with the expected state, and catches up with the leader. */
-    void check(SimulatedDisk left, String story) {
-        try (LogFixture f = LogFixture.open(left, LogFixture.SMALL, QueueStory.BODIES)) {
+    void check(SimulatedDisk crashed, String context) {
+        try (LogFixture f = LogFixture.open(crashed, LogFixture.SMALL, LogQueueModel.BODIES)) {
             boolean justInstalled = installing > 0 && f.log.snapshotIndex() == installing;
             long applied = justInstalled ? installing : committed;
             long last = f.log.lastIndex();
             if (justInstalled) {
-                assertThat(last).as(story).isEqualTo(installing);
+                assertThat(last).as(context).isEqualTo(installing);
             } else {
-                assertThat(last).as("%s: durable up to %s", story, floor).isBetween(floor, (long) written.size());
+                assertThat(last)
+                        .as("%s: durable up to %s", context, durableFloor)
+                        .isBetween(durableFloor, (long) written.size());
                 for (Entry entry : f.all()) {
                     assertThat(LogFixture.same(entry, written.get((int) entry.index() - 1)))
-                            .as("%s: entry %s", story, entry)
+                            .as("%s: entry %s", context, entry)
                             .isTrue();
                 }
             }
-            boolean kept = f.log.term() == promisedTerm && Objects.equals(f.log.votedFor(), promisedVote);
-            boolean newer = f.log.term() == termUnderWay && Objects.equals(f.log.votedFor(), voteUnderWay);
-            assertThat(kept || newer).as("%s: term %s", story, f.log.term()).isTrue();
-            QueueStory own = new QueueStory(f.log, applied);
-            assertThat(QueueStory.encode(own.queues)).as(story).isEqualTo(states.get((int) applied));
-            own.checkBodies(story);
+            boolean kept = f.log.term() == savedTerm && Objects.equals(f.log.votedFor(), savedVote);
+            boolean newer = f.log.term() == pendingTerm && Objects.equals(f.log.votedFor(), pendingVote);
+            assertThat(kept || newer).as("%s: term %s", context, f.log.term()).isTrue();
+            LogQueueModel follower = new LogQueueModel(f.log, applied);
+            assertThat(LogQueueModel.encode(follower.queues)).as(context).isEqualTo(states.get((int) applied));
+            follower.checkBodies(context);
 
             f.log.truncateFrom(applied + 1);
             if (applied < leader.applied) {
                 f.log.append(leader.log.entries(applied + 1, leader.applied, Integer.MAX_VALUE));
             }
-            own.applyTo(leader.applied);
-            own.snapshot();
+            follower.applyTo(leader.applied);
+            follower.snapshot();
             f.log.reclaim();
             f.log.reclaim();
             f.log.reclaim();
-            own.checkBodies(story + ", later");
+            follower.checkBodies(context + ", later");
         }
-        try (LogFixture again = LogFixture.open(left.crash(n -> false), LogFixture.SMALL, QueueStory.BODIES)) {
-            QueueStory own = new QueueStory(again.log);
-            assertThat(QueueStory.encode(own.queues)).as(story).isEqualTo(QueueStory.encode(leader.queues));
-            own.checkBodies(story + ", and again");
+        try (LogFixture again = LogFixture.open(crashed.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES)) {
+            LogQueueModel follower = new LogQueueModel(again.log);
+            assertThat(LogQueueModel.encode(follower.queues))
+                    .as(context)
+                    .isEqualTo(LogQueueModel.encode(leader.queues));
+            follower.checkBodies(context + ", and again");
         }
     }
 }

@@ -26,12 +26,12 @@ class FullFileSystemsTest {
     @TempDir
     Path directory;
 
-    private static void tryTaking(QueueStory story, int times) {
+    private static void tryTaking(LogQueueModel model, int times) {
         for (int i = 0; i < times; i++) {
             try {
-                story.log.sync(); // flushes entries that did not fit earlier
-                story.take(1 + i % 3, 1);
-                story.log.sync();
+                model.log.sync(); // flushes entries that did not fit earlier
+                model.take(1 + i % 3, 1);
+                model.log.sync();
             } catch (NoSpaceException full) {
                 continue; // retry
             }
@@ -40,7 +40,7 @@ class FullFileSystemsTest {
 
     @ParameterizedTest(name = "{0}")
     @EnumSource
-    void takesGoOnAndTheLogLives(SmallDisk.Kind kind) throws Exception {
+    void takesContinueAndLogDoesNotFail(SmallDisk.Kind kind) throws Exception {
         SmallDisk mounted;
         try {
             mounted = SmallDisk.mount(kind, directory, 400);
@@ -49,43 +49,46 @@ class FullFileSystemsTest {
             return;
         }
         try (SmallDisk disk = mounted) {
-            Path data = disk.place().resolve("data");
-            LogFixture f = LogFixture.open(NioDirectory.open(data), OPTIONS, QueueStory.BODIES);
-            QueueStory story = new QueueStory(f.log);
+            Path data = disk.mountPoint().resolve("data");
+            LogFixture f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
+            LogQueueModel model = new LogQueueModel(f.log);
             for (int i = 0; i < 3_000; i++) {
-                story.send(1 + i % 3, 2, 500);
+                model.send(1 + i % 3, 2, 500);
             }
             f.log.reclaim(); // creates the reserve
             f.close();
             SmallDisk.run(
-                    "cp", "-a", data.toString(), disk.place().resolve("backup").toString());
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, QueueStory.BODIES);
-            story = new QueueStory(f.log);
+                    "cp",
+                    "-a",
+                    data.toString(),
+                    disk.mountPoint().resolve("backup").toString());
+            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
+            model = new LogQueueModel(f.log);
             f.log.reclaim(); // the copy shares the blocks of the reserve
             disk.fill();
 
-            long before = story.waiting();
-            tryTaking(story, 2_000);
+            long before = model.waiting();
+            tryTaking(model, 2_000);
             assertThat(f.log.failure()).as("on a full disk").isNull();
-            long taken = before - story.waiting();
+            long taken = before - model.waiting();
             System.out.println(kind + ": " + taken + " of 2000 taken on the full disk");
             assertThat(taken).isGreaterThan(1_000);
 
             long durable = f.log.durableIndex();
             f.close();
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, QueueStory.BODIES);
+            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
             assertThat(f.log.lastIndex()).as("a start on the full disk").isGreaterThanOrEqualTo(durable);
-            story = new QueueStory(f.log);
-            tryTaking(story, 20);
+            model = new LogQueueModel(f.log);
+            tryTaking(model, 20);
 
             disk.free();
-            story.send(1, 10, 1_000);
+            model.send(1, 10, 1_000);
             f.log.sync();
             assertThat(f.log.durableIndex()).isEqualTo(f.log.lastIndex());
             assertThat(f.log.failure()).isNull();
             f.close();
-            f = LogFixture.open(NioDirectory.open(data), OPTIONS, QueueStory.BODIES);
-            new QueueStory(f.log).checkBodies(kind + ", after it");
+            f = LogFixture.open(NioDirectory.open(data), OPTIONS, LogQueueModel.BODIES);
+            new LogQueueModel(f.log).checkBodies(kind + ", after it");
             f.close();
         }
     }

@@ -43,7 +43,7 @@ class GoldenBytesTest {
         assertThat(hex(header) + hex(payload)).isEqualTo(RECORD);
         ByteBuffer read = ByteBuffer.wrap(HexFormat.of().parseHex(RECORD));
         RecordFormat.Header found = RecordFormat.Header.read(read, 0);
-        assertThat(found.plausible(1000)).isTrue();
+        assertThat(found.isPlausible(1000)).isTrue();
         assertThat(found.durableWhenWritten()).isEqualTo(0x1230);
         assertThat(found.entry(payload))
                 .usingRecursiveComparison()
@@ -57,24 +57,24 @@ class GoldenBytesTest {
                 .isEqualTo(LOG_SEGMENT);
         assertThat(hex(SegmentHeader.encode(SegmentHeader.Kind.COMPACTED, 4, 1000, 99, INCARNATION, CHECKSUM)
                         .array()))
-                .isEqualTo(CARRIED_SEGMENT);
+                .isEqualTo(COMPACTED_SEGMENT);
         assertThat(SegmentHeader.fileName(3)).isEqualTo("log-000000000003.seg");
     }
 
     @Test
-    void identityTermVoteAndMark() throws Exception {
+    void identityTermVoteAndWatermark() throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         DataDirectory directory = DataDirectory.open(disk, "node01", () -> INCARNATION);
         try (SegmentedLog log = directory.openLog(LogFixture.SMALL, LogFixture.BODIES, Runnable::run)) {
             directory.adoptCluster(UUID.fromString("3f2a0000-0000-4000-8000-000000000001"));
             log.saveTermAndVote(5, UUID.fromString("99999999-0000-4000-8000-000000000002"));
             log.append(List.of(new Entry(1, 5, false, 10, new byte[] {1})));
-            log.noteClock(new ClockNote(5, 86_400_000, -3, true));
+            log.saveClock(new ClockCheckpoint(5, 86_400_000, -3, true));
         }
         assertThat(used(slot(disk, IdentityFile.NAME, 0))).isEqualTo(IDENTITY);
         assertThat(used(slot(disk, IdentityFile.NAME, 1))).isEqualTo(IDENTITY);
         assertThat(used(slot(disk, TermAndVote.NAME, 0))).isEqualTo(TERM_AND_VOTE);
-        assertThat(hex(disk.bytes(DurableMark.NAME))).isEqualTo(MARK + COMMITTED_MARK);
+        assertThat(hex(disk.bytes(DurableWatermark.NAME))).isEqualTo(DURABLE_WATERMARK + COMMIT_WATERMARK);
         assertThat(hex(disk.bytes(ClockFile.NAME))).isEqualTo(CLOCK);
         assertThat(new String(disk.bytes("FORMAT"), StandardCharsets.US_ASCII)).isEqualTo("raftqueue-data 1\n");
         assertThat(disk.list())
@@ -103,7 +103,7 @@ class GoldenBytesTest {
                 40,
                 List.of(new LiveQueue(77, 11, 14)),
                 list.toByteArray());
-        assertThat(hex(Seals.joined(file.encode(CHECKSUM)))).isEqualTo(SNAPSHOT);
+        assertThat(hex(ChecksumFixups.concat(file.encode(CHECKSUM)))).isEqualTo(SNAPSHOT);
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(42), HexFormat.of().parseHex(SNAPSHOT));
         assertThat(SnapshotFile.read(disk, "snapshot-000000000042.snap", CHECKSUM))
@@ -111,9 +111,9 @@ class GoldenBytesTest {
                 .isEqualTo(file);
 
         Segment segment = new Segment(disk, SegmentHeader.fileName(7), 7, 4096);
-        segment.added(41, 100);
-        segment.added(42, 9000);
-        segment.added(43, 50);
+        segment.recordAppend(41, 100);
+        segment.recordAppend(42, 9000);
+        segment.recordAppend(43, 50);
         TermIndex terms = new TermIndex();
         terms.add(40, 4);
         terms.add(42, 5);
@@ -137,12 +137,13 @@ class GoldenBytesTest {
         assertThat(TransferFormat.MAGIC).isEqualTo(0x5251584645520002L); // "RQXFER"
         assertThat(hex(TransferFormat.snapshotFrame(transferred))).isEqualTo(FIRST_FRAME);
         byte[] payload = HexFormat.of().parseHex(FIRST_FRAME);
-        payload = Arrays.copyOfRange(payload, TransferFormat.FRAME_HEAD, payload.length - TransferFormat.FRAME_TAIL);
+        payload = Arrays.copyOfRange(
+                payload, TransferFormat.FRAME_HEADER_BYTES, payload.length - TransferFormat.FRAME_TRAILER_BYTES);
         assertThat(TransferFormat.snapshot(payload)).usingRecursiveComparison().isEqualTo(transferred);
     }
 
     @Test
-    void carriedRecordAndTransferFrame() {
+    void compactedRecordAndTransferFrame() {
         byte[] payload = CompactedFileWriter.payload(77, 11, List.of(new byte[] {1, 2}, new byte[] {3}));
         assertThat(hex(payload)).isEqualTo("000000000000004d000000000000000b0000000200000002010200000001" + "03");
         assertThat(CompactedFile.bodyAt(payload, 1)).containsExactly(3);
@@ -164,7 +165,7 @@ class GoldenBytesTest {
     private static final String LOG_SEGMENT =
             "52514c4f47534547000000010000000000112233445566778899aabbccddeeff00000000000000030000000002000000"
                     + "000000000000000000000000e2688cc1";
-    private static final String CARRIED_SEGMENT =
+    private static final String COMPACTED_SEGMENT =
             "52514c4f47534547000000010000000100112233445566778899aabbccddeeff000000000000000400000000000003e8"
                     + "000000000000006300000000474f3472";
     private static final String IDENTITY =
@@ -175,9 +176,9 @@ class GoldenBytesTest {
                     + "0000000000000000009f6e9f8b";
     private static final String CLOCK = "5251430100000000000000050000000005265c00fffffffffffffffd011c08ae42";
     /** Follows the bytes that older releases write and read. */
-    private static final String COMMITTED_MARK = "000000000000000000000000000000003b42a27d";
+    private static final String COMMIT_WATERMARK = "000000000000000000000000000000003b42a27d";
 
-    private static final String MARK = "5251440100000000000000000000000000000001af08f724";
+    private static final String DURABLE_WATERMARK = "5251440100000000000000000000000000000001af08f724";
     private static final String SNAPSHOT =
             "5251534e41500001000000000000007c000000000000002a000000000000000500000000000003e80000000000000000"
                     + "0000000000000002000000000000002800000003010203000000010900000001000000000000004d000000000000000b"

@@ -20,7 +20,7 @@ class LargeBatchesTest {
     private static final LogOptions OPTIONS =
             LogOptions.defaults().withTailCacheBytes(1 << 20).withFsync(false);
 
-    private static long bytesOutsideTheHeap() {
+    private static long directMemoryBytes() {
         return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))
                 .mapToLong(BufferPoolMXBean::getMemoryUsed)
@@ -30,12 +30,12 @@ class LargeBatchesTest {
     /** Server threads are long-lived, and each may have read one small message of a large batch. */
     @Test
     void aThreadThatReadOneMessageHoldsNoMemory(@TempDir Path directory) throws Exception {
-        try (LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, QueueStory.BODIES)) {
-            QueueStory story = new QueueStory(f.log);
-            story.send(1, 15_000, 1_000);
-            story.send(2, 15_000, 1_000);
-            story.send(3, 1, 2 << 20);
-            long before = bytesOutsideTheHeap();
+        try (LogFixture f = LogFixture.open(NioDirectory.open(directory), OPTIONS, LogQueueModel.BODIES)) {
+            LogQueueModel model = new LogQueueModel(f.log);
+            model.send(1, 15_000, 1_000);
+            model.send(2, 15_000, 1_000);
+            model.send(3, 1, 2 << 20);
+            long before = directMemoryBytes();
             CountDownLatch end = new CountDownLatch(1);
             List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < 32; i++) {
@@ -45,13 +45,13 @@ class LargeBatchesTest {
                 Thread thread = new Thread(() -> {
                     f.log.body(queue, id);
                     read.countDown();
-                    SyncBesideAppendsTest.awaitQuietly(end);
+                    ConcurrentSyncTest.awaitQuietly(end);
                 });
                 thread.start();
                 threads.add(thread);
                 read.await();
             }
-            long after = bytesOutsideTheHeap();
+            long after = directMemoryBytes();
             end.countDown();
             for (Thread thread : threads) {
                 thread.join();
@@ -63,16 +63,16 @@ class LargeBatchesTest {
     @Test
     void oldBatchesReadInTurnAreNotReadAgainForEachMessage() {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
-        try (LogFixture f = LogFixture.open(disk, OPTIONS, QueueStory.BODIES)) {
-            QueueStory story = new QueueStory(f.log);
+        try (LogFixture f = LogFixture.open(disk, OPTIONS, LogQueueModel.BODIES)) {
+            LogQueueModel model = new LogQueueModel(f.log);
             for (int queue = 1; queue <= 3; queue++) {
-                story.send(queue, 15_000, 1_000);
+                model.send(queue, 15_000, 1_000);
             }
-            story.send(4, 1, 2 << 20);
+            model.send(4, 1, 2 << 20);
             long before = disk.bytesRead();
             for (int id = 1; id <= 600; id++) {
                 for (int queue = 1; queue <= 3; queue++) {
-                    assertThat(f.log.body(queue, id)).isEqualTo(QueueStory.body(queue, id, 1_000));
+                    assertThat(f.log.body(queue, id)).isEqualTo(LogQueueModel.body(queue, id, 1_000));
                 }
             }
             assertThat(disk.bytesRead() - before)
@@ -83,18 +83,18 @@ class LargeBatchesTest {
 
     /** Otherwise the preallocated segment is discarded, and the Raft thread waits for a larger one. */
     @Test
-    void theLargestBatchFitsIntoTheSegmentThatWasMadeAhead() {
+    void largestBatchFitsIntoPreallocatedSegment() {
         SlowDisk disk = new SlowDisk(new SimulatedDisk());
-        try (LogFixture f = LogFixture.open(disk, LogOptions.defaults(), QueueStory.BODIES)) {
+        try (LogFixture f = LogFixture.open(disk, LogOptions.defaults(), LogQueueModel.BODIES)) {
             f.log.append(LogFixture.entries(1, 20, 1, 1 << 20)); // the first segments of a log are small
-            AtomicInteger thrownAway = new AtomicInteger();
+            AtomicInteger discarded = new AtomicInteger();
             disk.before(
                     operation -> operation.startsWith("delete log-") && operation.endsWith(".seg"),
-                    () -> thrownAway.incrementAndGet());
+                    () -> discarded.incrementAndGet());
             for (long index = 21; index < 24; index++) {
                 f.log.append(List.of(new Entry(index, 1, false, 0, new byte[(16 << 20) + 500_000])));
             }
-            assertThat(thrownAway).hasValue(0);
+            assertThat(discarded).hasValue(0);
         }
     }
 }

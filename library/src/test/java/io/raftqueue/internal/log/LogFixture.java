@@ -38,11 +38,11 @@ final class LogFixture implements AutoCloseable {
     private LogFixture(DiskDirectory disk, LogOptions options, BodyReader bodies) {
         this.disk = disk;
         this.directory = DataDirectory.open(disk, "node01", () -> INCARNATION);
-        this.log = directory.openLog(options, bodies, LogFixture::apart);
+        this.log = directory.openLog(options, bodies, LogFixture::runAsBackgroundTask);
     }
 
     /** Runs a task as a background thread would: an OutOfMemoryError ends only the task. */
-    static void apart(Runnable task) {
+    static void runAsBackgroundTask(Runnable task) {
         try {
             task.run();
         } catch (OutOfMemoryError e) {

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 public final class LogFuzzTargets {
     private static final long HIGH_TERM = 1L << 40;
     private static final String SEGMENT = SegmentHeader.fileName(1);
-    private static final String CARRIED = SegmentHeader.fileName(SegmentHeader.Kind.COMPACTED, 1);
+    private static final String COMPACTED = SegmentHeader.fileName(SegmentHeader.Kind.COMPACTED, 1);
 
     private LogFuzzTargets() {}
 
@@ -27,71 +27,73 @@ public final class LogFuzzTargets {
                 "segment",
                 () -> new FileFuzzTarget(
                         List.of(shortened(StoppedNode.withEntries(true).bytes(SEGMENT))),
-                        file -> Seals.segment(file, SegmentHeader.Kind.LOG, file.length),
+                        file -> ChecksumFixups.segment(file, SegmentHeader.Kind.LOG, file.length),
                         LogFuzzTargets::segment));
         all.put(
                 "summary",
                 () -> new FileFuzzTarget(
                         List.of(summaryOf(StoppedNode.withMessages())),
-                        file -> Seals.summary(file, 0, file.length),
+                        file -> ChecksumFixups.summary(file, 0, file.length),
                         LogFuzzTargets::summary));
         all.put(
                 "snapshot",
                 () -> new FileFuzzTarget(
                         FileFuzzTarget.files(StoppedNode.withMessages(), ".snap"),
-                        Seals::snapshot,
+                        ChecksumFixups::snapshot,
                         LogFuzzTargets::snapshot));
         all.put(
                 "carried",
                 () -> new FileFuzzTarget(
-                        List.of(carriedOf(StoppedNode.withMessages())), Seals::carried, LogFuzzTargets::carried));
+                        List.of(compactedOf(StoppedNode.withMessages())),
+                        ChecksumFixups::compacted,
+                        LogFuzzTargets::compacted));
         all.put(
                 "transfer",
                 () -> new FileFuzzTarget(
                         List.of(transferOf(StoppedNode.withMessages()), transferWithTaken()),
-                        Seals::frames,
+                        ChecksumFixups::frames,
                         LogFuzzTargets::transfer));
         return all;
     }
 
     private static byte[] shortened(byte[] segment) {
         byte[] file = Arrays.copyOf(segment, 1200);
-        Seals.segment(file, SegmentHeader.Kind.LOG, file.length);
+        ChecksumFixups.segment(file, SegmentHeader.Kind.LOG, file.length);
         return file;
     }
 
     /** Returns the first summary on the disk, relabeled as that of segment 1. */
     private static byte[] summaryOf(SimulatedDisk disk) {
         byte[] file = FileFuzzTarget.files(disk, SegmentSummary.SUFFIX).get(0);
-        Seals.summary(file, 0, file.length);
+        ChecksumFixups.summary(file, 0, file.length);
         return file;
     }
 
-    private static byte[] carriedOf(SimulatedDisk disk) {
+    private static byte[] compactedOf(SimulatedDisk disk) {
         String name = disk.list().stream()
                 .filter(n -> n.startsWith("carried-"))
                 .findFirst()
                 .orElseThrow();
         byte[] file = disk.bytes(name);
-        Seals.carried(file);
+        ChecksumFixups.compacted(file);
         return file;
     }
 
     private static byte[] transferOf(SimulatedDisk disk) {
-        LogFixture f = LogFixture.open(disk.killed(), LogFixture.SMALL, QueueStory.BODIES);
+        LogFixture f = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES);
         try (OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> List.of())) {
             return source.read(0, 1 << 20);
         }
     }
 
     private static byte[] transferWithTaken() {
-        LogFixture f = LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory story = new QueueStory(f.log);
-        story.send(1, 9, 20);
-        story.send(2, 3, 20);
-        story.take(1, 7);
-        story.take(2, 3);
-        story.snapshot();
+        LogFixture f = LogFixture.open(new SimulatedDisk(), LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(f.log);
+        model.send(1, 9, 20);
+        model.send(2, 3, 20);
+        model.take(1, 7);
+        model.take(2, 3);
+        model.snapshot();
         List<MessageRange> taken =
                 List.of(new MessageRange(1, 2, 2), new MessageRange(1, 6, 1), new MessageRange(2, 1, 3));
         try (OutgoingSnapshot source = f.log.openSnapshotSource(snapshot -> taken)) {
@@ -106,7 +108,7 @@ public final class LogFuzzTargets {
         f.log.saveTermAndVote(HIGH_TERM, null);
         f.close();
         for (String name : disk.list()) {
-            if (name.endsWith(".seg") || name.equals(DurableMark.NAME)) {
+            if (name.endsWith(".seg") || name.equals(DurableWatermark.NAME)) {
                 disk.remove(name);
             }
         }
@@ -122,9 +124,9 @@ public final class LogFuzzTargets {
             int at = SegmentHeader.BYTES;
             for (long i = f.log.firstIndex(); i <= last; i++) {
                 Entry entry = f.log.entry(i);
-                int behind = ByteBuffer.wrap(file).getShort(at + 2) & 0xFFFF;
+                int durableLag = ByteBuffer.wrap(file).getShort(at + 2) & 0xFFFF;
                 byte[] header = new byte[RecordFormat.HEADER_BYTES];
-                RecordFormat.writeHeader(header, entry, i - behind, Seals.OURS);
+                RecordFormat.writeHeader(header, entry, i - durableLag, ChecksumFixups.FIXTURE_CHECKSUM);
                 FileFuzzTarget.check(
                         Arrays.equals(header, Arrays.copyOfRange(file, at, at + header.length)), "the record's header");
                 at += header.length + entry.payload().length;
@@ -140,11 +142,12 @@ public final class LogFuzzTargets {
 
     private static boolean summary(byte[] file) {
         Segment segment = new Segment(new SimulatedDisk(), SEGMENT, 1, 1 << 20);
-        ByteBuffer runs = SegmentSummary.decode(file, segment, new TermIndex(), new InternalIndex(), Seals.OURS);
+        ByteBuffer runs = SegmentSummary.decode(
+                file, segment, new TermIndex(), new InternalIndex(), ChecksumFixups.FIXTURE_CHECKSUM);
         if (runs == null) {
             return false;
         }
-        long point = segment.points.before((int) (segment.lastIndex() - segment.firstIndex()));
+        long point = segment.sparseIndex.floor((int) (segment.lastIndex() - segment.firstIndex()));
         FileFuzzTarget.check((point & 0xFFFFFFFFL) < segment.capacity, "a point inside the segment");
         return readRuns(runs);
     }
@@ -157,8 +160,8 @@ public final class LogFuzzTargets {
                 new RunList().read(in, 3);
             }
             return true;
-        } catch (IllegalArgumentException | java.nio.BufferUnderflowException refused) {
-            return false; // LogParts turns this into a DamagedLogException
+        } catch (IllegalArgumentException | java.nio.BufferUnderflowException rejected) {
+            return false; // LogComponents turns this into a CorruptLogException
         }
     }
 
@@ -167,26 +170,30 @@ public final class LogFuzzTargets {
         String name = SnapshotFile.fileName(
                 file.length < 24 ? 1 : ByteBuffer.wrap(file).getLong(16));
         disk.put(name, file);
-        SnapshotFile read = SnapshotFile.read(disk, name, Seals.OURS);
-        FileFuzzTarget.check(Arrays.equals(Seals.joined(read.encode(Seals.OURS)), file), "the snapshot's bytes");
+        SnapshotFile read = SnapshotFile.read(disk, name, ChecksumFixups.FIXTURE_CHECKSUM);
+        FileFuzzTarget.check(
+                Arrays.equals(ChecksumFixups.concat(read.encode(ChecksumFixups.FIXTURE_CHECKSUM)), file),
+                "the snapshot's bytes");
         try (LogFixture f = LogFixture.open(disk)) {
             FileFuzzTarget.check(f.log.snapshotIndex() == read.snapshot().index(), "the snapshot's index");
             FileFuzzTarget.check(f.log.lastIndex() >= f.log.snapshotIndex(), "a log that reaches the snapshot");
-        } catch (DamagedLogException nothingBehindIt) {
-            FileFuzzTarget.check(nothingBehindIt.getMessage().contains("/simulated"), "the message names the path");
+        } catch (CorruptLogException missingLog) {
+            FileFuzzTarget.check(missingLog.getMessage().contains("/simulated"), "the message names the path");
         }
         return true;
     }
 
-    private static boolean carried(byte[] file) throws IOException {
+    private static boolean compacted(byte[] file) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
-        disk.put(CARRIED, file);
-        CompactedFile carried = CompactedFile.open(disk, CARRIED, 1, LogFixture.INCARNATION, Seals.OURS);
-        FileFuzzTarget.check(carried.segment.messages() <= file.length, "no more messages than fit into the file");
+        disk.put(COMPACTED, file);
+        CompactedFile compacted =
+                CompactedFile.open(disk, COMPACTED, 1, LogFixture.INCARNATION, ChecksumFixups.FIXTURE_CHECKSUM);
+        FileFuzzTarget.check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
         FailureGate gate = new FailureGate(disk.path());
-        carried.runs()
+        compacted
+                .runs()
                 .forEach((uid, list) -> list.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
-                    byte[] record = carried.read(entry, gate, disk.path());
+                    byte[] record = compacted.read(entry, gate, disk.path());
                     FileFuzzTarget.check(record != null, "an indexed record is readable");
                     for (int i = 0; i < count; i++) {
                         CompactedFile.bodyAt(record, slot + i);
@@ -198,9 +205,9 @@ public final class LogFuzzTargets {
     /** A complete transfer installs with all announced messages, and every waiting message survives a restart. */
     private static boolean transfer(byte[] stream) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
         IncomingSnapshot receiver = f.log.receiveSnapshot();
-        for (int piece = 0; piece < 40 && !receiver.complete() && receiver.offset() < stream.length; piece++) {
+        for (int chunk = 0; chunk < 40 && !receiver.complete() && receiver.offset() < stream.length; chunk++) {
             int from = (int) receiver.offset();
             receiver.write(from, Arrays.copyOfRange(stream, from, Math.min(stream.length, from + 1000)));
         }
@@ -213,7 +220,7 @@ public final class LogFuzzTargets {
             return false;
         }
         int length = ByteBuffer.wrap(stream).getInt(TransferFormat.MAGIC_BYTES + 1);
-        int at = TransferFormat.MAGIC_BYTES + TransferFormat.FRAME_HEAD;
+        int at = TransferFormat.MAGIC_BYTES + TransferFormat.FRAME_HEADER_BYTES;
         for (MessageRange taken : TransferFormat.snapshot(Arrays.copyOfRange(stream, at, at + length))
                 .taken()) {
             FileFuzzTarget.check(f.log.holds(taken), "the " + taken + " that was announced");
@@ -223,9 +230,10 @@ public final class LogFuzzTargets {
         }
         List<LiveQueue> queues;
         try (DiskFile file = disk.open(SnapshotFile.fileName(f.log.snapshotIndex()))) {
-            queues = SnapshotFile.read(disk, file.name(), Seals.OURS).queues();
+            queues = SnapshotFile.read(disk, file.name(), ChecksumFixups.FIXTURE_CHECKSUM)
+                    .queues();
         }
-        LogFixture again = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, QueueStory.BODIES);
+        LogFixture again = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES);
         for (LogFixture node : List.of(f, again)) {
             for (LiveQueue queue : queues) {
                 for (long id = queue.head(); id < queue.next(); id++) {

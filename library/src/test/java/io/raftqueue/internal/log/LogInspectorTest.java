@@ -16,27 +16,27 @@ import org.junit.jupiter.api.io.TempDir;
 class LogInspectorTest {
     private static SimulatedDisk stoppedNode() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory story = new QueueStory(f.log);
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 60; i++) {
-            story.send(1 + i % 2, 2, 100);
+            model.send(1 + i % 2, 2, 100);
         }
-        story.take(1, 55);
-        story.snapshot();
+        model.take(1, 55);
+        model.snapshot();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();
         }
-        story.send(2, 1, 10);
+        model.send(2, 1, 10);
         f.close();
         return disk;
     }
 
     @Test
-    void aWholeDirectoryIsCalledWholeAndLeftAlone() {
+    void intactDirectoryIsReportedAndUnchanged() {
         SimulatedDisk disk = stoppedNode();
         long operations = disk.operations();
         LogInspector.Report report = LogInspector.of(disk).verify();
-        assertThat(report.whole()).as(report.lines().toString()).isTrue();
+        assertThat(report.intact()).as(report.lines().toString()).isTrue();
         assertThat(report.lines())
                 .anyMatch(line -> line.startsWith("node node01, incarnation " + LogFixture.INCARNATION + ", epoch 1"))
                 .anyMatch(line -> line.contains("snapshot of entry 61, term 1"))
@@ -47,7 +47,7 @@ class LogInspectorTest {
     }
 
     @Test
-    void damageIsNamedAlsoWhereAStartWouldNotLook() {
+    void corruptionThatStartupSkipsIsReported() {
         SimulatedDisk disk = stoppedNode();
         String oldest = disk.list().stream()
                 .filter(name -> SegmentHeader.sequenceOf(name) > 0)
@@ -55,7 +55,7 @@ class LogInspectorTest {
                 .orElseThrow();
         disk.flip(oldest, 300, 1);
         LogInspector.Report report = LogInspector.of(disk).verify();
-        assertThat(report.whole()).isFalse();
+        assertThat(report.intact()).isFalse();
         assertThat(report.lines()).last().asString().contains("DAMAGED: /simulated/" + oldest + " at offset");
         List<String> dumped = new ArrayList<>();
         LogInspector.of(disk).dump(dumped::add);
@@ -64,56 +64,56 @@ class LogInspectorTest {
 
     /** Crashes the very first start at every operation. */
     @Test
-    void aDirectoryThatWasJustBegunIsNotDamaged() {
-        SimulatedDisk whole = new SimulatedDisk();
-        LogFixture.open(whole);
-        for (long n = 1; n <= whole.operations(); n++) {
+    void partlyInitializedDirectoryIsNotCorrupt() {
+        SimulatedDisk reference = new SimulatedDisk();
+        LogFixture.open(reference);
+        for (long n = 1; n <= reference.operations(); n++) {
             SimulatedDisk disk = new SimulatedDisk().faultIn(n, SimulatedDisk.Fault.POWER_CUT);
             assertThatThrownBy(() -> LogFixture.open(disk)).isInstanceOf(SimulatedDisk.PowerCut.class);
-            SimulatedDisk left = disk.crash(i -> true);
-            long operations = left.operations();
-            LogInspector.Report report = LogInspector.of(left).verify();
-            if (left.list().contains(DataDirectory.FORMAT_FILE)) {
-                assertThat(report.whole())
+            SimulatedDisk crashed = disk.crash(i -> true);
+            long operations = crashed.operations();
+            LogInspector.Report report = LogInspector.of(crashed).verify();
+            if (crashed.list().contains(DataDirectory.FORMAT_FILE)) {
+                assertThat(report.intact())
                         .as("operation %s: %s", n, report.lines())
                         .isTrue();
             } else {
                 assertThat(report.lines()).last().asString().contains("is no data directory");
             }
             List<String> lines = new ArrayList<>();
-            LogInspector.of(left).dump(lines::add);
+            LogInspector.of(crashed).dump(lines::add);
             assertThat(lines.stream().anyMatch(line -> line.startsWith("DAMAGED")))
                     .as("operation %s: %s", n, lines)
-                    .isEqualTo(!report.whole());
-            assertThat(left.operations()).isEqualTo(operations);
+                    .isEqualTo(!report.intact());
+            assertThat(crashed.operations()).isEqualTo(operations);
         }
     }
 
     @Test
-    void aTornEndIsToldOf() {
+    void tornWriteIsReported() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
         f.log.sync();
-        SimulatedDisk left = disk.killed();
-        byte[] segment = left.bytes(SegmentHeader.fileName(1));
+        SimulatedDisk crashed = disk.killed();
+        byte[] segment = crashed.bytes(SegmentHeader.fileName(1));
         segment[472] = RecordFormat.VERSION;
-        left.put(SegmentHeader.fileName(1), segment);
-        LogInspector.Report report = LogInspector.of(left).verify();
-        assertThat(report.whole()).as(report.lines().toString()).isTrue();
+        crashed.put(SegmentHeader.fileName(1), segment);
+        LogInspector.Report report = LogInspector.of(crashed).verify();
+        assertThat(report.intact()).as(report.lines().toString()).isTrue();
         assertThat(report.lines())
                 .contains("torn: log-000000000001.seg at offset 472, behind entry 3; it was never acknowledged, and a"
                         + " start cuts it off");
-        LogFixture.open(left).close();
-        assertThat(LogInspector.of(left).verify().lines()).noneMatch(line -> line.startsWith("torn"));
+        LogFixture.open(crashed).close();
+        assertThat(LogInspector.of(crashed).verify().lines()).noneMatch(line -> line.startsWith("torn"));
     }
 
     @Test
-    void theDirectoryOfARunningNodeIsInUseNotDamaged(@TempDir Path directory) throws Exception {
+    void directoryOfRunningNodeIsReportedAsInUse(@TempDir Path directory) throws Exception {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory))) {
             f.log.append(LogFixture.entries(1, 5, 1, 10));
             LogInspector.Report report = LogInspector.of(directory).verify();
-            assertThat(report.whole()).isFalse();
+            assertThat(report.intact()).isFalse();
             assertThat(report.lines())
                     .singleElement()
                     .asString()
@@ -126,7 +126,7 @@ class LogInspectorTest {
                     .as("still locked")
                     .contains("node01");
         }
-        assertThat(LogInspector.of(directory).verify().whole()).isTrue();
+        assertThat(LogInspector.of(directory).verify().intact()).isTrue();
     }
 
     @Test
@@ -138,11 +138,11 @@ class LogInspectorTest {
     }
 
     @Test
-    void realDirectoriesAreInspectedAndMissingOnesNotMade(@TempDir Path directory) throws Exception {
+    void realDirectoriesAreInspectedAndMissingOnesNotCreated(@TempDir Path directory) throws Exception {
         try (LogFixture f = LogFixture.open(NioDirectory.open(directory))) {
             f.log.append(LogFixture.entries(1, 5, 1, 10));
         }
-        assertThat(LogInspector.of(directory).verify().whole()).isTrue();
+        assertThat(LogInspector.of(directory).verify().intact()).isTrue();
         assertThatThrownBy(() -> LogInspector.of(directory.resolve("absent"))).isInstanceOf(NoSuchFileException.class);
         assertThat(directory.resolve("absent")).doesNotExist();
         Path other = java.nio.file.Files.createDirectory(directory.resolve("other"));

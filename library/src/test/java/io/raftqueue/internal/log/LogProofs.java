@@ -22,16 +22,15 @@ public final class LogProofs {
                         "anErrorStopsTheLogAndAShortWriteIsContinued", t::anErrorStopsTheLogAndAShortWriteIsContinued));
             case "D3" ->
                 List.of(defects(
-                        "aSnapshotIsOnDiskBeforeAnythingItReplacesGoes",
-                        t::aSnapshotIsOnDiskBeforeAnythingItReplacesGoes));
+                        "snapshotIsDurableBeforeSegmentsAreDeleted", t::snapshotIsDurableBeforeSegmentsAreDeleted));
             case "D4" ->
                 List.of(defects(
-                        "nothingIsAppliedTwiceAfterACrashBehindASnapshot",
-                        t::nothingIsAppliedTwiceAfterACrashBehindASnapshot));
+                        "nothingIsAppliedTwiceAfterSnapshotAndCrash", t::nothingIsAppliedTwiceAfterSnapshotAndCrash));
             case "D5" -> List.of(defects("aFlippedBitIsNeverServed", t::aFlippedBitIsNeverServed));
             case "D6" -> List.of(defects("droppingThePrefixCopiesNothing", t::droppingThePrefixCopiesNothing));
             case "D7" ->
-                List.of(Proof.on("EngineDefectsTest.aSecondProcessIsRefusedAtOnce", t::aSecondProcessIsRefusedAtOnce));
+                List.of(Proof.on(
+                        "EngineDefectsTest.secondProcessIsRejectedImmediately", t::secondProcessIsRejectedImmediately));
             case "D8" ->
                 List.of(defects(
                         "theCacheIsBoundedInBytesAndNeverDisagreesWithTheLog",
@@ -40,12 +39,10 @@ public final class LogProofs {
                 List.of(defects(
                         "anInstalledSnapshotSurvivesTheNextRestart", t::anInstalledSnapshotSurvivesTheNextRestart));
             case "D10" ->
-                List.of(defects(
-                        "leftOversOfWhatWasNotPublishedAreIgnored", t::leftOversOfWhatWasNotPublishedAreIgnored));
+                List.of(defects("unpublishedTemporaryFilesAreIgnored", t::unpublishedTemporaryFilesAreIgnored));
             case "D11" ->
                 List.of(defects("aCommitIndexAheadOfTheDiskDoesNoHarm", t::aCommitIndexAheadOfTheDiskDoesNoHarm));
-            case "S5" ->
-                List.of(defects("aSnapshotWeighsTheSameWhateverWaits", t::aSnapshotWeighsTheSameWhateverWaits));
+            case "S5" -> List.of(defects("snapshotSizeIsIndependentOfBacklog", t::snapshotSizeIsIndependentOfBacklog));
             case "S11" ->
                 List.of(Proof.of(
                         "MessagesAndSnapshotsTest.afterARestartNothingBeforeTheSnapshotIsApplied",

@@ -21,7 +21,7 @@ class LogSpeedTest {
     private static final int BYTES = 200;
 
     @Test
-    void appendAndForceBesideRawFdatasync(@TempDir Path path) throws Exception {
+    void appendAndSyncComparedToRawFdatasync(@TempDir Path path) throws Exception {
         ExecutorService background = Executors.newSingleThreadExecutor();
         try (NioDirectory raw = NioDirectory.open(path.resolve("raw"));
                 DiskFile file = raw.create("raw");
@@ -76,7 +76,7 @@ class LogSpeedTest {
         return LogFixture.entry(log.lastIndex() + 1, 1, BYTES);
     }
 
-    private static double rate(String what, int count, LongUnaryOperator step) {
+    private static double rate(String label, int count, LongUnaryOperator step) {
         long start = System.nanoTime();
         long sum = 0;
         for (long i = 0; i < count; i++) {
@@ -84,7 +84,7 @@ class LogSpeedTest {
         }
         double rate = count * 1e9 / (System.nanoTime() - start);
         assertThat(sum).as("something was done").isNotEqualTo(-1);
-        System.out.printf("%-28s %,10.0f /s%n", what, rate);
+        System.out.printf("%-28s %,10.0f /s%n", label, rate);
         return rate;
     }
 }

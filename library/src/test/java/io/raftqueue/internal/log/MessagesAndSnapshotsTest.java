@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Bodies stay in the log until they are taken, a snapshot holds only counters, and disk space is reclaimed. */
 class MessagesAndSnapshotsTest {
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     private static long segments(SimulatedDisk disk) {
@@ -24,26 +24,26 @@ class MessagesAndSnapshotsTest {
     @Test
     void aBodyIsFoundByQueueAndId() {
         try (LogFixture f = open(new SimulatedDisk())) {
-            QueueStory story = new QueueStory(f.log);
-            story.send(7, 3, 20);
-            story.send(8, 1, 30);
-            story.send(7, 2, 40);
-            story.checkBodies("fresh");
+            LogQueueModel model = new LogQueueModel(f.log);
+            model.send(7, 3, 20);
+            model.send(8, 1, 30);
+            model.send(7, 2, 40);
+            model.checkBodies("fresh");
             assertThat(f.log.body(7, 6)).isNull();
             assertThat(f.log.body(9, 1)).isNull();
-            assertThat(f.log.body(7, 5)).isEqualTo(QueueStory.body(7, 5, 40));
+            assertThat(f.log.body(7, 5)).isEqualTo(LogQueueModel.body(7, 5, 40));
         }
     }
 
     @Test
-    void aTakenMessageStaysReadableForItsTaker() {
+    void takenMessageStaysReadableForItsConsumer() {
         try (LogFixture f = open(new SimulatedDisk())) {
-            QueueStory story = new QueueStory(f.log);
-            story.send(1, 2, 20);
-            story.take(1, 1);
-            story.snapshot();
+            LogQueueModel model = new LogQueueModel(f.log);
+            model.send(1, 2, 20);
+            model.take(1, 1);
+            model.snapshot();
             f.log.reclaim();
-            assertThat(f.log.body(1, 1)).isEqualTo(QueueStory.body(1, 1, 20));
+            assertThat(f.log.body(1, 1)).isEqualTo(LogQueueModel.body(1, 1, 20));
             f.log.reclaim();
             assertThat(f.log.body(1, 1)).isNull();
             assertThat(f.log.body(1, 2)).isNotNull();
@@ -54,45 +54,45 @@ class MessagesAndSnapshotsTest {
     void afterARestartNothingBeforeTheSnapshotIsApplied() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 100; i++) {
-            story.send(1 + i % 2, 3, 100);
+            model.send(1 + i % 2, 3, 100);
         }
-        story.take(1, 10);
-        story.snapshot();
-        story.send(1, 1, 50);
-        story.take(2, 4);
+        model.take(1, 10);
+        model.snapshot();
+        model.send(1, 1, 50);
+        model.take(2, 4);
         f.log.sync();
 
         LogFixture after = open(disk.crash(n -> false));
         assertThat(after.log.snapshotIndex()).isEqualTo(101);
         assertThat(after.log.lastIndex()).isEqualTo(103);
-        QueueStory again = new QueueStory(after.log);
+        LogQueueModel again = new LogQueueModel(after.log);
         assertThat(again.queues.get(1L)).containsExactly(11, 152);
         assertThat(again.queues.get(2L)).containsExactly(5, 151);
         again.checkBodies("after the restart");
     }
 
     @Test
-    void aDrainedQueueGivesItsSpaceBack() {
+    void spaceOfDrainedQueueIsReclaimed() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 300; i++) {
-            story.send(1, 2, 150);
+            model.send(1, 2, 150);
         }
         assertThat(segments(disk)).isGreaterThan(25);
-        story.snapshot();
+        model.snapshot();
         f.log.reclaim();
         f.log.reclaim();
         f.log.reclaim();
         assertThat(segments(disk)).as("nothing was taken yet").isGreaterThan(25);
         assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
-        while (story.waiting() > 0) {
-            story.take(1, 7);
+        while (model.waiting() > 0) {
+            model.take(1, 7);
         }
         assertThat(f.log.snapshotWouldFreeSpace()).isTrue();
-        story.snapshot();
+        model.snapshot();
         assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();
@@ -102,20 +102,20 @@ class MessagesAndSnapshotsTest {
         assertThat(disk.list()).filteredOn(name -> name.endsWith(".idx")).isEmpty();
         f.close();
         try (LogFixture after = open(disk.crash(n -> false))) {
-            assertThat(new QueueStory(after.log).waiting()).isZero();
+            assertThat(new LogQueueModel(after.log).waiting()).isZero();
         }
     }
 
     /** A reader that has just read the first index can still read from it while another thread reclaims. */
     @Test
-    void whatWasTheLogsBeginningAMomentAgoIsStillRead() {
+    void previousFirstIndexIsStillReadable() {
         try (LogFixture f = open(new SimulatedDisk())) {
-            QueueStory story = new QueueStory(f.log);
+            LogQueueModel model = new LogQueueModel(f.log);
             for (int i = 0; i < 300; i++) {
-                story.send(1, 2, 150);
+                model.send(1, 2, 150);
             }
-            story.take(1, 10_000);
-            story.snapshot();
+            model.take(1, 10_000);
+            model.snapshot();
             long first = f.log.firstIndex();
             for (int i = 0; i < 5 && f.log.firstIndex() == first; i++) {
                 f.log.reclaim();
@@ -130,26 +130,26 @@ class MessagesAndSnapshotsTest {
     void oneOldMessageDoesNotPinTheManyAroundIt() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 200; i++) {
             if (i % 50 == 3) {
-                story.send(2, 1, 33);
+                model.send(2, 1, 33);
             }
-            story.send(1, 2, 150);
+            model.send(1, 2, 150);
         }
-        story.take(1, 10_000);
-        story.snapshot();
+        model.take(1, 10_000);
+        model.snapshot();
         for (int i = 0; i < 4; i++) {
             f.log.reclaim();
         }
         assertThat(segments(disk)).isLessThanOrEqualTo(2);
         assertThat(disk.list()).filteredOn(name -> name.startsWith("carried-")).hasSize(1);
-        assertThat(story.waiting()).isEqualTo(4);
-        story.checkBodies("carried");
+        assertThat(model.waiting()).isEqualTo(4);
+        model.checkBodies("carried");
         f.log.sync();
 
         LogFixture after = open(disk.crash(n -> false));
-        QueueStory again = new QueueStory(after.log);
+        LogQueueModel again = new LogQueueModel(after.log);
         again.checkBodies("compacted, after a restart");
         again.take(2, 4);
         again.snapshot();
@@ -161,23 +161,23 @@ class MessagesAndSnapshotsTest {
 
     /** The next segment was truncated to nothing, so the full one is the last with entries when the log is opened. */
     @Test
-    void nothingIsWrittenBehindWhatASummaryTells() {
+    void summarizedSegmentIsNeverAppendedTo() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 5; i++) {
-            story.send(1, 1, 700);
+            model.send(1, 1, 700);
         }
         long full = f.log.lastIndex();
         f.log.append(List.of(new Entry(full + 1, 1, false, 60, new byte[700])));
         assertThat(f.log.sizeInBytes()).isEqualTo(2 * LogFixture.SMALL.segmentBytes());
-        story.snapshot();
+        model.snapshot();
         f.log.truncateFrom(full + 1);
         f.log.sync();
         f.close();
 
         LogFixture after = open(disk.killed());
-        QueueStory again = new QueueStory(after.log);
+        LogQueueModel again = new LogQueueModel(after.log);
         for (int i = 0; i < 5; i++) {
             again.send(1, 1, 10);
         }
@@ -185,7 +185,7 @@ class MessagesAndSnapshotsTest {
         after.close();
         try (LogFixture last = open(((SimulatedDisk) after.disk).killed())) {
             assertThat(last.log.lastIndex()).isEqualTo(full + 5);
-            new QueueStory(last.log).checkBodies("all of it");
+            new LogQueueModel(last.log).checkBodies("all of it");
         }
     }
 
@@ -193,36 +193,36 @@ class MessagesAndSnapshotsTest {
     void aDroppedQueueLeavesNothingBehind() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel model = new LogQueueModel(f.log);
         for (int i = 0; i < 100; i++) {
-            story.send(5, 2, 150);
+            model.send(5, 2, 150);
         }
-        story.drop(5);
-        story.snapshot();
+        model.drop(5);
+        model.snapshot();
         for (int i = 0; i < 3; i++) {
             f.log.reclaim();
         }
         assertThat(segments(disk)).isLessThanOrEqualTo(2);
         assertThat(f.log.body(5, 1)).isNull();
-        story.send(5, 1, 10);
+        model.send(5, 1, 10);
     }
 
     /** The disk was busy when the first snapshot was drafted, so both are written later, in order. */
     @Test
-    void aQueueThatCameAndWentAroundTwoNotedSnapshotsDoesNotStopTheNextStart() {
+    void queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery() {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
-        QueueStory story = new QueueStory(f.log);
-        story.send(1, 1, 100);
-        SnapshotDraft before = story.draft();
+        LogQueueModel model = new LogQueueModel(f.log);
+        model.send(1, 1, 100);
+        SnapshotDraft before = model.draft();
         for (int i = 0; i < 60; i++) {
-            story.send(5, 1, 300);
+            model.send(5, 1, 300);
         }
         for (int i = 0; i < 20; i++) {
-            story.send(1, 1, 300);
+            model.send(1, 1, 300);
         }
-        SnapshotDraft between = story.draft();
-        story.drop(5);
+        SnapshotDraft between = model.draft();
+        model.drop(5);
 
         f.log.publish(before);
         for (int i = 0; i < 3; i++) {
@@ -231,7 +231,7 @@ class MessagesAndSnapshotsTest {
         f.log.publish(between);
         f.log.sync();
 
-        QueueStory again = new QueueStory(open(disk.crash(n -> false)).log);
+        LogQueueModel again = new LogQueueModel(open(disk.crash(n -> false)).log);
         again.checkBodies("after a restart");
         again.snapshot();
         for (int i = 0; i < 3; i++) {
@@ -244,14 +244,14 @@ class MessagesAndSnapshotsTest {
 
     @Test
     void theFirstIndexMovesBeforeAnythingIsDeleted() {
-        LogOptions forgetful = LogFixture.SMALL.withTailCacheBytes(0);
-        try (LogFixture f = LogFixture.open(new SimulatedDisk(), forgetful, QueueStory.BODIES)) {
-            QueueStory story = new QueueStory(f.log);
+        LogOptions uncached = LogFixture.SMALL.withTailCacheBytes(0);
+        try (LogFixture f = LogFixture.open(new SimulatedDisk(), uncached, LogQueueModel.BODIES)) {
+            LogQueueModel model = new LogQueueModel(f.log);
             for (int i = 0; i < 60; i++) {
-                story.send(1, 1, 300);
+                model.send(1, 1, 300);
             }
-            story.take(1, 60);
-            story.snapshot();
+            model.take(1, 60);
+            model.snapshot();
             f.log.reclaim();
             long before = f.log.firstIndex();
             f.log.reclaim();
@@ -272,19 +272,19 @@ class MessagesAndSnapshotsTest {
             Random random = new Random(seed);
             SimulatedDisk disk = new SimulatedDisk();
             LogFixture f = open(disk);
-            QueueStory story = new QueueStory(f.log);
+            LogQueueModel model = new LogQueueModel(f.log);
             for (int step = 0; step < 400; step++) {
-                story.step(random);
+                model.step(random);
                 if (step % 67 == 66) {
-                    story.checkBodies("seed " + seed + " step " + step);
-                    byte[] before = QueueStory.encode(story.queues);
+                    model.checkBodies("seed " + seed + " step " + step);
+                    byte[] before = LogQueueModel.encode(model.queues);
                     f.close();
                     f = open(disk.killed());
                     disk = (SimulatedDisk) f.disk;
-                    story = new QueueStory(f.log);
-                    assertThat(Arrays.equals(before, QueueStory.encode(story.queues)))
+                    model = new LogQueueModel(f.log);
+                    assertThat(Arrays.equals(before, LogQueueModel.encode(model.queues)))
                             .isTrue();
-                    story.checkBodies("seed " + seed + " restart " + step);
+                    model.checkBodies("seed " + seed + " restart " + step);
                 }
             }
             f.close();

@@ -20,20 +20,20 @@ public final class NodeFuzzTargets {
                 "vote",
                 () -> new FileFuzzTarget(
                         FileFuzzTarget.files(StoppedNode.withMessages(), TermAndVote.NAME),
-                        file -> Seals.slots(file, TermAndVote.MAGIC, Seals.OURS),
+                        file -> ChecksumFixups.slots(file, TermAndVote.MAGIC, ChecksumFixups.FIXTURE_CHECKSUM),
                         NodeFuzzTargets::vote));
         all.put(
                 "identity",
                 () -> new FileFuzzTarget(
                         FileFuzzTarget.files(StoppedNode.withMessages(), IdentityFile.NAME),
-                        file -> Seals.slots(file, IdentityFile.MAGIC, Checksum.UNSALTED),
+                        file -> ChecksumFixups.slots(file, IdentityFile.MAGIC, Checksum.UNSALTED),
                         NodeFuzzTargets::identity));
         all.put(
                 "mark",
                 () -> new FileFuzzTarget(
-                        FileFuzzTarget.files(StoppedNode.withMessages(), DurableMark.NAME),
+                        FileFuzzTarget.files(StoppedNode.withMessages(), DurableWatermark.NAME),
                         file -> {},
-                        NodeFuzzTargets::mark));
+                        NodeFuzzTargets::watermark));
         all.put(
                 "clock",
                 () -> new FileFuzzTarget(
@@ -53,13 +53,13 @@ public final class NodeFuzzTargets {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(TermAndVote.NAME, file);
         long term;
-        try (TermAndVote found = TermAndVote.open(disk, Seals.OURS)) {
+        try (TermAndVote found = TermAndVote.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
             term = found.term();
             if (term < HIGH_TERM) {
                 found.save(HIGH_TERM, LogFixture.INCARNATION);
             }
         }
-        try (TermAndVote again = TermAndVote.open(disk.crash(n -> false), Seals.OURS)) {
+        try (TermAndVote again = TermAndVote.open(disk.crash(n -> false), ChecksumFixups.FIXTURE_CHECKSUM)) {
             FileFuzzTarget.check(again.term() == Math.max(term, HIGH_TERM), "the last saved term");
         }
         return true;
@@ -74,10 +74,10 @@ public final class NodeFuzzTargets {
         return true;
     }
 
-    private static boolean mark(byte[] file) throws IOException {
+    private static boolean watermark(byte[] file) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
-        disk.put(DurableMark.NAME, file);
-        try (DurableMark found = DurableMark.open(disk, Seals.OURS)) {
+        disk.put(DurableWatermark.NAME, file);
+        try (DurableWatermark found = DurableWatermark.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
             found.read(0);
             found.write(7, 9);
             FileFuzzTarget.check(found.read(7) == 9, "the watermark that was written");
@@ -88,11 +88,11 @@ public final class NodeFuzzTargets {
     private static boolean clock(byte[] file) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(ClockFile.NAME, file);
-        try (ClockFile found = ClockFile.open(disk, Seals.OURS)) {
+        try (ClockFile found = ClockFile.open(disk, ChecksumFixups.FIXTURE_CHECKSUM)) {
             found.read();
-            ClockNote note = new ClockNote(7, 9, -1, true);
-            found.write(note);
-            FileFuzzTarget.check(note.equals(found.read()), "the time that was written");
+            ClockCheckpoint checkpoint = new ClockCheckpoint(7, 9, -1, true);
+            found.write(checkpoint);
+            FileFuzzTarget.check(checkpoint.equals(found.read()), "the time that was written");
         }
         return true;
     }

@@ -25,26 +25,26 @@ class OlderDirectoryTest {
     }
 
     @Test
-    void itIsOpenedAndServes() throws IOException {
+    void olderDirectoryOpensAndServesMessages() throws IOException {
         SimulatedDisk disk = written();
         assertThat(disk.list()).anyMatch(name -> name.startsWith("carried-")).anyMatch(name -> name.endsWith(".idx"));
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory story = new QueueStory(f.log);
-        assertThat(story.queues.get(1L)).containsExactly(92, 123);
-        assertThat(story.queues.get(2L)).containsExactly(2, 6);
-        assertThat(story.queues.get(3L)).containsExactly(1, 4);
-        story.checkBodies("opened");
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel model = new LogQueueModel(f.log);
+        assertThat(model.queues.get(1L)).containsExactly(92, 123);
+        assertThat(model.queues.get(2L)).containsExactly(2, 6);
+        assertThat(model.queues.get(3L)).containsExactly(1, 4);
+        model.checkBodies("opened");
         for (int i = 0; i < 30; i++) {
-            story.send(1, 2, 150);
-            story.take(1, 3);
-            story.snapshot();
+            model.send(1, 2, 150);
+            model.take(1, 3);
+            model.snapshot();
             f.log.reclaim();
         }
-        story.checkBodies("after more traffic");
+        model.checkBodies("after more traffic");
         f.log.sync();
         f.close();
-        try (LogFixture again = LogFixture.open(disk.killed(), LogFixture.SMALL, QueueStory.BODIES)) {
-            new QueueStory(again.log).checkBodies("after a restart");
+        try (LogFixture again = LogFixture.open(disk.killed(), LogFixture.SMALL, LogQueueModel.BODIES)) {
+            new LogQueueModel(again.log).checkBodies("after a restart");
         }
     }
 }

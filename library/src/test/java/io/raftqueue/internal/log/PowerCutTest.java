@@ -30,7 +30,7 @@ class PowerCutTest {
             + "fcntl.ioctl(fd,0x8004587D,struct.pack('I',2))\n";
 
     @Test
-    void whatWasDurableIsThereAfterEveryCut(@TempDir Path directory) throws Exception {
+    void durableEntriesSurviveEveryPowerCut(@TempDir Path directory) throws Exception {
         Prerequisites.require(
                 Files.exists(Path.of("/dev/loop-control")) && "root".equals(System.getProperty("user.name")),
                 "root and loop devices");
@@ -55,13 +55,13 @@ class PowerCutTest {
             try (LogFixture f = LogFixture.open(
                     NioDirectory.open(mount.resolve("data")),
                     LogFixture.SMALL.withSegmentBytes(1 << 20),
-                    QueueStory.BODIES)) {
+                    LogQueueModel.BODIES)) {
                 assertThat(f.log.lastIndex()).as("cut %s", cut).isGreaterThanOrEqualTo(acked);
-                QueueStory story = new QueueStory(f.log);
-                story.checkBodies("cut " + cut);
+                LogQueueModel model = new LogQueueModel(f.log);
+                model.checkBodies("cut " + cut);
                 System.out.printf(
                         "cut %d: acked %d, found %d, snapshot %d, %d waiting%n",
-                        cut, acked, f.log.lastIndex(), f.log.snapshotIndex(), story.waiting());
+                        cut, acked, f.log.lastIndex(), f.log.snapshotIndex(), model.waiting());
             } finally {
                 command("umount", mount.toString());
             }
@@ -98,10 +98,11 @@ class PowerCutTest {
         return acked;
     }
 
-    private static void command(String... words) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as("%s: %s", words[0], said).isZero();
+    private static void command(String... arguments) throws IOException, InterruptedException {
+        Process process =
+                new ProcessBuilder(arguments).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as("%s: %s", arguments[0], output).isZero();
     }
 
     /** Sends, takes, snapshots and reclaims until the disk fails, printing each durable index. */
@@ -110,11 +111,13 @@ class PowerCutTest {
 
         public static void main(String[] args) throws Exception {
             LogFixture f = LogFixture.open(
-                    NioDirectory.open(Path.of(args[0])), LogFixture.SMALL.withSegmentBytes(1 << 20), QueueStory.BODIES);
-            QueueStory story = new QueueStory(f.log);
+                    NioDirectory.open(Path.of(args[0])),
+                    LogFixture.SMALL.withSegmentBytes(1 << 20),
+                    LogQueueModel.BODIES);
+            LogQueueModel model = new LogQueueModel(f.log);
             Random random = new Random(Integer.parseInt(args[1]));
             while (true) {
-                story.step(random);
+                model.step(random);
                 f.log.sync();
                 System.out.println(f.log.durableIndex());
             }

@@ -22,12 +22,12 @@ final class RecordedRun {
     /** The expected log if nothing is lost. */
     private List<Entry> written = new ArrayList<>();
 
-    private long floor;
-    private long promisedTerm;
-    private @Nullable UUID promisedVote;
-    private long termUnderWay;
-    private @Nullable UUID voteUnderWay;
-    private boolean promising;
+    private long durableFloor;
+    private long savedTerm;
+    private @Nullable UUID savedVote;
+    private long pendingTerm;
+    private @Nullable UUID pendingVote;
+    private boolean saving;
 
     RecordedRun(long seed, int steps) {
         this.random = new Random(seed);
@@ -40,14 +40,14 @@ final class RecordedRun {
     }
 
     /** Recovers the directory of an interrupted run, verifies it, and continues the workload. */
-    void goOn(SimulatedDisk left, String story) {
-        LogFixture f = LogFixture.open(left);
-        compare(f, story);
+    void resume(SimulatedDisk crashed, String context) {
+        LogFixture f = LogFixture.open(crashed);
+        compare(f, context);
         written = new ArrayList<>(written.subList(0, (int) f.log.lastIndex()));
-        floor = f.log.durableIndex();
-        promisedTerm = f.log.term();
-        promisedVote = f.log.votedFor();
-        promising = false;
+        durableFloor = f.log.durableIndex();
+        savedTerm = f.log.term();
+        savedVote = f.log.votedFor();
+        saving = false;
         run(f);
     }
 
@@ -58,81 +58,82 @@ final class RecordedRun {
                 append(f, 1 + random.nextInt(6), 1 + random.nextInt(random.nextInt(20) == 0 ? 6000 : 300));
             } else if (choice < 85) {
                 f.log.sync();
-                floor = Math.max(floor, f.log.durableIndex());
+                durableFloor = Math.max(durableFloor, f.log.durableIndex());
             } else if (choice < 93) {
-                promise(f, f.log.term() + 1, random.nextBoolean() ? new UUID(random.nextLong(), 1) : null);
+                saveTermAndVote(f, f.log.term() + 1, random.nextBoolean() ? new UUID(random.nextLong(), 1) : null);
             } else if (f.log.lastIndex() > 0) {
-                cut(f, Math.max(1, f.log.lastIndex() - random.nextInt(random.nextInt(4) == 0 ? 60 : 6)));
+                truncate(f, Math.max(1, f.log.lastIndex() - random.nextInt(random.nextInt(4) == 0 ? 60 : 6)));
             }
         }
         f.close();
         if (f.log.failure() == null) { // otherwise another thread failed, and closing did not fsync
-            floor = written.size();
+            durableFloor = written.size();
         }
     }
 
     private void append(LogFixture f, int count, int bytes) {
         long first = f.log.lastIndex() + 1;
         if (f.log.term() == 0) {
-            promise(f, 1, null);
+            saveTermAndVote(f, 1, null);
         }
         List<Entry> batch = LogFixture.entries(first, first + count - 1, f.log.term(), bytes);
         written.addAll(batch);
         try {
             f.log.append(batch);
-        } catch (NoSpaceException refused) {
+        } catch (NoSpaceException rejected) {
             written = new ArrayList<>(written.subList(0, (int) first - 1));
             assertThat(f.log.lastIndex()).isEqualTo(first - 1);
-            throw refused;
+            throw rejected;
         }
-        floor = Math.max(floor, f.log.durableIndex());
+        durableFloor = Math.max(durableFloor, f.log.durableIndex());
     }
 
-    private void promise(LogFixture f, long term, @Nullable UUID vote) {
-        promising = true;
-        termUnderWay = term;
-        voteUnderWay = vote;
+    private void saveTermAndVote(LogFixture f, long term, @Nullable UUID vote) {
+        saving = true;
+        pendingTerm = term;
+        pendingVote = vote;
         f.log.saveTermAndVote(term, vote);
-        promisedTerm = term;
-        promisedVote = vote;
-        promising = false;
+        savedTerm = term;
+        savedVote = vote;
+        saving = false;
     }
 
-    private void cut(LogFixture f, long index) {
-        floor = Math.min(floor, index - 1);
+    private void truncate(LogFixture f, long index) {
+        durableFloor = Math.min(durableFloor, index - 1);
         f.log.truncateFrom(index);
         written = new ArrayList<>(written.subList(0, (int) index - 1));
     }
 
     /** Recovers the directory, verifies it, and checks that the log accepts further appends. */
-    void check(SimulatedDisk left, String story) {
-        try (LogFixture f = LogFixture.open(left)) {
-            compare(f, story);
+    void check(SimulatedDisk crashed, String context) {
+        try (LogFixture f = LogFixture.open(crashed)) {
+            compare(f, context);
             long last = f.log.lastIndex();
             f.log.append(LogFixture.entries(last + 1, last + 60, f.log.term() + 1, 150));
             f.log.sync();
         }
-        try (LogFixture again = LogFixture.open(left.crash(n -> false))) {
-            assertThat(again.log.lastIndex()).as(story).isGreaterThanOrEqualTo(floor + 60);
+        try (LogFixture again = LogFixture.open(crashed.crash(n -> false))) {
+            assertThat(again.log.lastIndex()).as(context).isGreaterThanOrEqualTo(durableFloor + 60);
         }
     }
 
-    private void compare(LogFixture f, String story) {
+    private void compare(LogFixture f, String context) {
         long last = f.log.lastIndex();
-        assertThat(last).as("%s: durable up to %s", story, floor).isBetween(floor, (long) written.size());
-        assertThat(f.log.durableIndex()).as(story).isEqualTo(last);
+        assertThat(last).as("%s: durable up to %s", context, durableFloor).isBetween(durableFloor, (long)
+                written.size());
+        assertThat(f.log.durableIndex()).as(context).isEqualTo(last);
         for (Entry entry : f.all()) {
             Entry expected = written.get((int) entry.index() - 1);
             assertThat(LogFixture.same(entry, expected))
-                    .as("%s: entry %s is %s, was %s", story, entry.index(), entry, expected)
+                    .as("%s: entry %s is %s, was %s", context, entry.index(), entry, expected)
                     .isTrue();
         }
-        boolean kept = f.log.term() == promisedTerm && Objects.equals(f.log.votedFor(), promisedVote);
-        boolean newer = promising && f.log.term() == termUnderWay && Objects.equals(f.log.votedFor(), voteUnderWay);
+        boolean kept = f.log.term() == savedTerm && Objects.equals(f.log.votedFor(), savedVote);
+        boolean newer = saving && f.log.term() == pendingTerm && Objects.equals(f.log.votedFor(), pendingVote);
         assertThat(kept || newer)
                 .as(
                         "%s: promised %s to %s, found %s to %s",
-                        story, promisedTerm, promisedVote, f.log.term(), f.log.votedFor())
+                        context, savedTerm, savedVote, f.log.term(), f.log.votedFor())
                 .isTrue();
     }
 }

@@ -13,8 +13,8 @@ import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.Outcome;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
@@ -46,7 +46,7 @@ class RestartAfterEveryCommandTest {
 
     @Test
     @Tag("slow")
-    void everyBodyIsFoundAfterIt() {
+    void everyBodyIsFoundAfterRestart() {
         for (long seed = 1; seed <= Integer.getInteger("seeds", 6); seed++) {
             Run run = new Run(seed);
             for (int step = 0; step < 250; step++) {
@@ -72,7 +72,7 @@ class RestartAfterEveryCommandTest {
         private SimulatedDisk disk = LogFixture.newDisk();
         private SegmentedLog log = open();
         private QueueState state = new QueueState(4);
-        private int made;
+        private int messageCounter;
         private long sessions;
 
         Run(long seed) {
@@ -91,17 +91,17 @@ class RestartAfterEveryCommandTest {
             log.append(List.of(new Entry(index, 1, false, index * 100, CommandCodec.encode(batch))));
             List<Result> results = apply(index);
             for (int i = 0; i < results.size(); i++) {
-                note(commands.get(i), results.get(i));
+                recordResult(commands.get(i), results.get(i));
             }
-            int then = random.nextInt(8);
-            if (then < 4) {
+            int action = random.nextInt(8);
+            if (action < 4) {
                 log.publish(log.draftSnapshot(
                         new StoredSnapshot(index, 1, state.time(), state.snapshot(), new byte[] {9})));
             }
-            if (then == 2 || then == 3) {
+            if (action == 2 || action == 3) {
                 log.reclaim();
             }
-            if (then < 3 || then == 7) {
+            if (action < 3 || action == 7) {
                 restart();
             }
             checkBodies();
@@ -127,7 +127,7 @@ class RestartAfterEveryCommandTest {
         }
 
         private void checkBodies() {
-            for (QueueFigures queue : state.allFigures()) {
+            for (ReplicatedQueueStats queue : state.allStats()) {
                 for (StoredMessage message : messages(queue.name())) {
                     checkBody(message.bodyQueue(), message.body());
                     if (message.errorQueue() > 0) {
@@ -148,7 +148,7 @@ class RestartAfterEveryCommandTest {
             return state.messages(queue, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE);
         }
 
-        private void note(Command command, Result result) {
+        private void recordResult(Command command, Result result) {
             if (!(result instanceof Result.Refused)) {
                 applied.add(command.getClass());
             }
@@ -170,8 +170,8 @@ class RestartAfterEveryCommandTest {
 
         private Command plainCommand() {
             String queue = "q" + random.nextInt(3);
-            QueueFigures figures = state.figures(queue);
-            long uid = figures == null ? 1 : figures.uid();
+            ReplicatedQueueStats stats = state.stats(queue);
+            long uid = stats == null ? 1 : stats.uid();
             return switch (random.nextInt(40)) {
                 case 0 -> random.nextInt(3) == 0 ? new Command.DeleteQueue(queue) : new Command.Purge(queue);
                 case 1 -> new DeliveryCommand.PurgeDead(queue);
@@ -186,33 +186,33 @@ class RestartAfterEveryCommandTest {
                 case 3 -> new DeliveryCommand.PassTime(queue);
                 case 4 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(4));
                 case 5, 6 -> new DeliveryCommand.Delete(queue, anyId(queue));
-                case 7 -> new DeliveryCommand.Extend(queue, uid, given(uid), 2_000);
+                case 7 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 2_000);
                 case 8, 9, 10 -> new Command.Take(queue, 1 + random.nextInt(4), 0);
-                case 11, 12, 13 -> putBack(queue, uid, figures == null ? 2 : figures.nextId());
+                case 11, 12, 13 -> putBack(queue, uid, stats == null ? 2 : stats.nextId());
                 case 14, 15, 16, 17, 18, 19 ->
                     new DeliveryCommand.Lease(queue, 1 + random.nextInt(6), 0, 1_000 + random.nextInt(3_000), 7);
-                case 20, 21, 22 -> new DeliveryCommand.Ack(queue, uid, given(uid));
+                case 20, 21, 22 -> new DeliveryCommand.Ack(queue, uid, recentDeliveries(uid));
                 case 23, 24, 25, 26, 27 ->
                     new DeliveryCommand.Nack(
                             queue,
                             uid,
-                            given(uid),
-                            DeliveryCommand.Ending.values()[random.nextInt(3)],
+                            recentDeliveries(uid),
+                            DeliveryCommand.NackType.values()[random.nextInt(3)],
                             random.nextInt(3) * 200L,
                             random.nextInt(4) == 0 ? null : message());
                 case 28, 29 ->
                     new SendingCommand.AckAndSend(
                             queue,
                             uid,
-                            given(uid).get(0),
-                            Stream.generate(() -> new SendingCommand.To("q" + random.nextInt(3), message()))
+                            recentDeliveries(uid).get(0),
+                            Stream.generate(() -> new SendingCommand.TargetedSend("q" + random.nextInt(3), message()))
                                     .limit(1 + random.nextInt(4))
                                     .toList());
                 case 30, 31, 32 -> rewrite(queue, uid);
                 case 33, 34, 35 ->
                     new SendingCommand.SendEach(
                             queue,
-                            Stream.generate(() -> new SendingCommand.Sending(
+                            Stream.generate(() -> new SendingCommand.OutgoingMessage(
                                             keyed(random.nextInt(12)), random.nextInt(3) * 300L, -1))
                                     .limit(1 + random.nextInt(4))
                                     .toList());
@@ -223,11 +223,13 @@ class RestartAfterEveryCommandTest {
 
         /** Returns a unique message. */
         private MessageBody message() {
-            return new MessageBody(new byte[random.nextInt(60)], "text/plain", Map.of(), ++made, null);
+            return new MessageBody(new byte[random.nextInt(60)], "text/plain", Map.of(), ++messageCounter, null);
         }
 
         private MessageBody keyed(int key) {
-            return key > 5 ? message() : new MessageBody(new byte[key], "text/plain", Map.of(), ++made, "k" + key);
+            return key > 5
+                    ? message()
+                    : new MessageBody(new byte[key], "text/plain", Map.of(), ++messageCounter, "k" + key);
         }
 
         private long anyId(String queue) {
@@ -236,7 +238,7 @@ class RestartAfterEveryCommandTest {
         }
 
         /** Returns some of the newest deliveries, often several of one lease. */
-        private List<DeliveryCommand.Delivery> given(long uid) {
+        private List<DeliveryCommand.Delivery> recentDeliveries(long uid) {
             List<DeliveryCommand.Delivery> all =
                     deliveries.getOrDefault(uid, List.of(new DeliveryCommand.Delivery(1, 1)));
             int to = Math.max(1, all.size() - random.nextInt(4));
@@ -244,15 +246,15 @@ class RestartAfterEveryCommandTest {
         }
 
         private Command putBack(String queue, long uid, long nextId) {
-            TreeMap<Long, MessageBody> back = new TreeMap<>(Map.of(Math.max(1, nextId - 1), message()));
+            TreeMap<Long, MessageBody> returned = new TreeMap<>(Map.of(Math.max(1, nextId - 1), message()));
             for (int i = random.nextInt(4); i > 0; i--) {
-                back.put(Math.max(1, nextId - 1 - random.nextInt(12)), message());
+                returned.put(Math.max(1, nextId - 1 - random.nextInt(12)), message());
             }
             return new Command.PutBack(
                     queue,
                     uid,
-                    back.entrySet().stream()
-                            .map(each -> new Command.Returned(each.getKey(), each.getValue()))
+                    returned.entrySet().stream()
+                            .map(entry -> new Command.Returned(entry.getKey(), entry.getValue()))
                             .toList());
         }
 

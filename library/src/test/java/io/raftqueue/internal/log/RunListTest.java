@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** The compact list behaves like a plain map for any workload, and stays small. */
 class RunListTest {
     /** Adds runs of mixed shapes to the list and message by message to the model. */
-    private static void fill(RunList list, TreeMap<Long, RunList.Place> model, Random random, int runs) {
+    private static void fill(RunList list, TreeMap<Long, RunList.Location> model, Random random, int runs) {
         long id = list.isEmpty() ? 1 + random.nextInt(3) : list.nextId();
         long entry = model.isEmpty() ? 1 : model.lastEntry().getValue().entry() + 1;
         int shape = 0;
@@ -29,7 +29,7 @@ class RunListTest {
             id += shape == 3 && random.nextInt(10) == 0 ? random.nextInt(1000) : 0;
             list.add(id, n, entry, slot);
             for (int k = 0; k < n; k++) {
-                model.put(id + k, new RunList.Place(entry, slot + k));
+                model.put(id + k, new RunList.Location(entry, slot + k));
             }
             id += n;
             if (shape != 4 || random.nextInt(4) == 0) { // otherwise the next run shares this slot and entry
@@ -38,9 +38,9 @@ class RunListTest {
         }
     }
 
-    private static void compare(RunList list, TreeMap<Long, RunList.Place> model, long fromId) {
+    private static void compare(RunList list, TreeMap<Long, RunList.Location> model, long fromId) {
         for (long id = Math.max(0, fromId); id <= model.lastKey() + 2; id++) {
-            RunList.Place found = list.find(id);
+            RunList.Location found = list.find(id);
             if (!Objects.equals(found, model.get(id))) { // runs a million times, so AssertJ would dominate the time
                 assertThat(found).as("id %s", id).isEqualTo(model.get(id));
             }
@@ -53,7 +53,7 @@ class RunListTest {
         for (long seed = 1; seed <= 20; seed++) {
             Random random = new Random(seed);
             RunList list = new RunList();
-            TreeMap<Long, RunList.Place> model = new TreeMap<>();
+            TreeMap<Long, RunList.Location> model = new TreeMap<>();
             fill(list, model, random, 600);
             compare(list, model, 0);
             assertThat(list.nextId()).isEqualTo(model.lastKey() + 1);
@@ -69,15 +69,15 @@ class RunListTest {
     void rangesAndEntriesAgreeWithAMap() {
         Random random = new Random(7);
         RunList list = new RunList();
-        TreeMap<Long, RunList.Place> model = new TreeMap<>();
+        TreeMap<Long, RunList.Location> model = new TreeMap<>();
         fill(list, model, random, 2000);
         for (int i = 0; i < 300; i++) {
             long from = random.nextLong(model.lastKey() + 5);
             long to = from + random.nextLong(500);
-            TreeMap<Long, RunList.Place> seen = new TreeMap<>();
+            TreeMap<Long, RunList.Location> seen = new TreeMap<>();
             list.forEach(from, to, (first, count, entry, slot) -> {
                 for (int k = 0; k < count; k++) {
-                    seen.put(first + k, new RunList.Place(entry, slot + k));
+                    seen.put(first + k, new RunList.Location(entry, slot + k));
                 }
             });
             assertThat(seen).isEqualTo(new TreeMap<>(model.subMap(from, to)));
@@ -92,11 +92,11 @@ class RunListTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAlsoInPartsAndCut() {
+    void roundTripsInPartsAndFromAnyId() {
         for (long seed = 1; seed <= 20; seed++) {
             Random random = new Random(seed);
             RunList list = new RunList();
-            TreeMap<Long, RunList.Place> model = new TreeMap<>();
+            TreeMap<Long, RunList.Location> model = new TreeMap<>();
             fill(list, model, random, 400);
             long cut = model.firstKey() + random.nextLong(model.lastKey() - model.firstKey());
             long split = cut + random.nextLong(model.lastKey() - cut + 1);
@@ -141,7 +141,7 @@ class RunListTest {
     }
 
     @Test
-    void whatDoesNotFollowIsRefused() {
+    void outOfOrderRunIsRejected() {
         RunList list = new RunList();
         list.add(10, 5, 3, 0);
         assertThatThrownBy(() -> list.add(14, 1, 4, 0)).hasMessageContaining("cannot follow message 14 of entry 3");

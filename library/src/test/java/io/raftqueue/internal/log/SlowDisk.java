@@ -35,7 +35,7 @@ final class SlowDisk implements DiskDirectory {
         return bytesRead.get();
     }
 
-    private void begins(String operation) throws IOException {
+    private void beforeOperation(String operation) throws IOException {
         Delay delay = next.get();
         if (delay != null && delay.operation.test(operation) && next.compareAndSet(delay, null)) {
             try {
@@ -53,7 +53,7 @@ final class SlowDisk implements DiskDirectory {
 
     @Override
     public DiskFile create(String name) throws IOException {
-        begins("create " + name);
+        beforeOperation("create " + name);
         synchronized (disk) {
             return new SlowFile(disk.create(name));
         }
@@ -61,7 +61,7 @@ final class SlowDisk implements DiskDirectory {
 
     @Override
     public DiskFile open(String name) throws IOException {
-        begins("open " + name);
+        beforeOperation("open " + name);
         synchronized (disk) {
             return new SlowFile(disk.open(name));
         }
@@ -69,7 +69,7 @@ final class SlowDisk implements DiskDirectory {
 
     @Override
     public void rename(String from, String to) throws IOException {
-        begins("rename " + from + " " + to);
+        beforeOperation("rename " + from + " " + to);
         synchronized (disk) {
             disk.rename(from, to);
         }
@@ -77,7 +77,7 @@ final class SlowDisk implements DiskDirectory {
 
     @Override
     public void delete(String name) throws IOException {
-        begins("delete " + name);
+        beforeOperation("delete " + name);
         synchronized (disk) {
             disk.delete(name);
         }
@@ -92,7 +92,7 @@ final class SlowDisk implements DiskDirectory {
 
     @Override
     public void sync() throws IOException {
-        begins("sync");
+        beforeOperation("sync");
         synchronized (disk) {
             disk.sync();
         }
@@ -150,7 +150,7 @@ final class SlowDisk implements DiskDirectory {
 
         @Override
         public int write(ByteBuffer source, long position) throws IOException {
-            begins("write " + name());
+            beforeOperation("write " + name());
             synchronized (disk) {
                 return file.write(source, position);
             }
@@ -158,7 +158,7 @@ final class SlowDisk implements DiskDirectory {
 
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
-            begins("read " + name());
+            beforeOperation("read " + name());
             synchronized (disk) {
                 int read = file.read(target, position);
                 bytesRead.addAndGet(read);
@@ -168,7 +168,7 @@ final class SlowDisk implements DiskDirectory {
 
         @Override
         public void force() throws IOException {
-            begins("force " + name());
+            beforeOperation("force " + name());
             synchronized (disk) {
                 file.force();
             }

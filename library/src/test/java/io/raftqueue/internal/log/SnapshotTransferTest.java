@@ -18,52 +18,52 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class SnapshotTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     /** Returns a node with a snapshot and a partly compacted backlog in three queues. */
-    private static QueueStory leader() {
+    private static LogQueueModel leader() {
         LogFixture f = open(new SimulatedDisk());
         f.log.saveTermAndVote(4, null);
-        QueueStory story = new QueueStory(f.log);
+        LogQueueModel scenario = new LogQueueModel(f.log);
         for (int i = 0; i < 120; i++) {
-            story.send(1 + i % 3, 1 + i % 4, 20 + i);
+            scenario.send(1 + i % 3, 1 + i % 4, 20 + i);
         }
-        story.take(1, 90);
-        story.send(2, 1, 100_000);
-        story.snapshot();
+        scenario.take(1, 90);
+        scenario.send(2, 1, 100_000);
+        scenario.snapshot();
         for (int i = 0; i < 4; i++) {
             f.log.reclaim();
         }
-        return story;
+        return scenario;
     }
 
-    private static void transfer(SegmentedLog from, IncomingSnapshot to, int pieceBytes) {
+    private static void transfer(SegmentedLog from, IncomingSnapshot to, int chunkBytes) {
         try (OutgoingSnapshot source = from.openSnapshotSource(snapshot -> List.of())) {
             while (!to.complete()) {
-                byte[] piece = source.read(to.offset(), pieceBytes);
-                assertThat(piece).isNotEmpty();
-                to.write(to.offset(), piece);
+                byte[] chunk = source.read(to.offset(), chunkBytes);
+                assertThat(chunk).isNotEmpty();
+                to.write(to.offset(), chunk);
             }
             assertThat(source.read(to.offset(), 10)).isEmpty();
         }
     }
 
-    private static void same(QueueStory follower, QueueStory leader, String story) {
-        assertThat(Arrays.equals(QueueStory.encode(follower.queues), QueueStory.encode(leader.queues)))
-                .as(story)
+    private static void assertSameState(LogQueueModel follower, LogQueueModel leader, String scenario) {
+        assertThat(Arrays.equals(LogQueueModel.encode(follower.queues), LogQueueModel.encode(leader.queues)))
+                .as(scenario)
                 .isTrue();
-        follower.checkBodies(story);
+        follower.checkBodies(scenario);
     }
 
     @Test
-    void anEmptyNodeBecomesEqualAndStaysSo() {
-        QueueStory leader = leader();
-        for (int pieceBytes : new int[] {1, 7, 1000, 1 << 20}) {
+    void emptyNodeInstallsSnapshotDurably() {
+        LogQueueModel leader = leader();
+        for (int chunkBytes : new int[] {1, 7, 1000, 1 << 20}) {
             SimulatedDisk disk = new SimulatedDisk();
             LogFixture f = open(disk);
             IncomingSnapshot receiver = f.log.receiveSnapshot();
-            transfer(leader.log, receiver, pieceBytes);
+            transfer(leader.log, receiver, chunkBytes);
             StoredSnapshot snapshot = receiver.install();
             assertThat(snapshot.index()).isEqualTo(leader.applied);
             assertThat(snapshot.configuration()).containsExactly(9);
@@ -72,14 +72,14 @@ class SnapshotTransferTest {
             assertThat(f.log.snapshotTerm()).isEqualTo(4);
             assertThat(f.log.termAt(leader.applied)).isEqualTo(4);
             assertThat(f.log.lastTime()).isEqualTo(leader.applied * 10);
-            QueueStory follower = new QueueStory(f.log);
-            same(follower, leader, "chunks of " + pieceBytes);
+            LogQueueModel follower = new LogQueueModel(f.log);
+            assertSameState(follower, leader, "chunks of " + chunkBytes);
             f.log.saveTermAndVote(4, null);
             follower.send(3, 2, 50);
             f.log.sync();
             // The installed snapshot survives two restarts.
             LogFixture again = open(disk.crash(n -> false));
-            new QueueStory(again.log).checkBodies("restarted");
+            new LogQueueModel(again.log).checkBodies("restarted");
             assertThat(again.log.lastIndex()).isEqualTo(leader.applied + 1);
             again.close();
             LogFixture third = open(((SimulatedDisk) again.disk).crash(n -> false));
@@ -89,12 +89,12 @@ class SnapshotTransferTest {
 
     /** Happens when a member returns after the entries that it lacks were compacted. */
     @Test
-    void whatAMemberHoldsIsNotSentToIt() {
+    void bodiesTheReceiverHasAreSkipped() {
         for (int bodyBytes :
                 new int[] {500, 501}) { // the second size simulates a diverged history, which must not be reused
-            QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
+            LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
             LogFixture f = open(new SimulatedDisk());
-            QueueStory follower = new QueueStory(f.log);
+            LogQueueModel follower = new LogQueueModel(f.log);
             for (int i = 0; i < 400; i++) {
                 leader.send(1 + i % 2, 2, 500);
                 follower.send(1 + i % 2, 2, bodyBytes);
@@ -109,14 +109,14 @@ class SnapshotTransferTest {
             long sent = 0;
             try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
                 while (!receiver.complete()) {
-                    byte[] piece = source.read(receiver.offset(), 10_000);
-                    assertThat(piece).isNotEmpty();
-                    sent += piece.length;
-                    receiver.write(receiver.offset(), piece);
+                    byte[] chunk = source.read(receiver.offset(), 10_000);
+                    assertThat(chunk).isNotEmpty();
+                    sent += chunk.length;
+                    receiver.write(receiver.offset(), chunk);
                 }
             }
             receiver.install();
-            same(new QueueStory(f.log), leader, "bodies of " + bodyBytes);
+            assertSameState(new LogQueueModel(f.log), leader, "bodies of " + bodyBytes);
             if (bodyBytes == 500) {
                 assertThat(sent).as("of some 360,000 bytes").isLessThan(80_000);
             }
@@ -125,8 +125,8 @@ class SnapshotTransferTest {
 
     /** Space is available again and the snapshot replaced the buffered entries, so they must not be written. */
     @Test
-    void aMemberThatLackedRoomGoesOnAfterASnapshot() {
-        QueueStory leader = leader();
+    void memberWithFullDiskResumesAfterSnapshot() {
+        LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         f.log.append(LogFixture.entries(1, 3, 1, 100));
@@ -137,26 +137,26 @@ class SnapshotTransferTest {
         receiver.install();
         f.log.sync();
 
-        assertThat(f.log.roomFor(100)).isTrue();
+        assertThat(f.log.hasSpaceFor(100)).isTrue();
         assertThat(f.log.tryAppend(List.of(LogFixture.entry(leader.applied + 1, 4, 100))))
                 .isTrue();
     }
 
     @Test
-    void aMessageLargerThanManyPiecesArrives() {
-        QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
+    void messageSpanningManyChunksArrives() {
+        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
         leader.send(1, 2, 6_000_000);
         leader.snapshot();
         LogFixture f = open(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         transfer(leader.log, receiver, 512 << 10);
         receiver.install();
-        same(new QueueStory(f.log), leader, "large");
+        assertSameState(new LogQueueModel(f.log), leader, "large");
     }
 
     @Test
     void hostileOrBrokenStreamsNeitherInstallNorHangNorThrow() {
-        QueueStory leader = leader();
+        LogQueueModel leader = leader();
         byte[] stream;
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
             stream = source.read(0, 10 << 20);
@@ -169,11 +169,11 @@ class SnapshotTransferTest {
                 broken[random.nextInt(Math.min(broken.length, 3000))] = (byte) random.nextInt(256);
             }
             if (i % 2 == 0) {
-                Seals.frames(broken);
+                ChecksumFixups.frames(broken);
             }
             LogFixture f = open(new SimulatedDisk());
             IncomingSnapshot receiver = f.log.receiveSnapshot();
-            for (int piece = 0; piece < 40 && !receiver.complete() && receiver.offset() < broken.length; piece++) {
+            for (int chunk = 0; chunk < 40 && !receiver.complete() && receiver.offset() < broken.length; chunk++) {
                 int from = (int) receiver.offset();
                 receiver.write(from, Arrays.copyOfRange(broken, from, Math.min(broken.length, from + 100_000)));
             }
@@ -188,7 +188,7 @@ class SnapshotTransferTest {
 
     /** Frames with valid checksums but invalid content must neither throw nor be installed. */
     @Test
-    void framesThatCannotBeBeginTheTransferAnew() {
+    void invalidFramesRestartTheTransfer() {
         byte[] none = TransferFormat.snapshotFrame(new TransferredSnapshot(
                 new SnapshotFile(
                         new StoredSnapshot(9, 1, 1, new byte[0], new byte[0]),
@@ -214,8 +214,8 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void piecesMayComeTwiceOutOfOrderOrBeAskedAgain() {
-        QueueStory leader = leader();
+    void chunksMayBeDuplicatedReorderedOrRequestedAgain() {
+        LogQueueModel leader = leader();
         Random random = new Random(5);
         LogFixture f = open(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
@@ -227,13 +227,13 @@ class SnapshotTransferTest {
             }
         }
         receiver.install();
-        same(new QueueStory(f.log), leader, "shuffled");
+        assertSameState(new LogQueueModel(f.log), leader, "shuffled");
     }
 
     @Test
-    void theLeaderGoesOnMeanwhileAndReclaimsNothingItStillSends() {
-        QueueStory leader = leader();
-        byte[] state = QueueStory.encode(leader.queues);
+    void leaderDoesNotReclaimMessagesInTransfer() {
+        LogQueueModel leader = leader();
+        byte[] state = LogQueueModel.encode(leader.queues);
         LogFixture f = open(new SimulatedDisk());
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> List.of())) {
@@ -246,19 +246,19 @@ class SnapshotTransferTest {
             }
         }
         receiver.install();
-        QueueStory follower = new QueueStory(f.log);
-        assertThat(QueueStory.encode(follower.queues)).isEqualTo(state);
+        LogQueueModel follower = new LogQueueModel(f.log);
+        assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(state);
         follower.checkBodies("as of the snapshot");
     }
 
     @Test
     void aLaggingNodeLosesItsOldLogAndNothingElse() {
-        QueueStory leader = leader();
+        LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         UUID candidate = new UUID(3, 3);
         f.log.saveTermAndVote(9, candidate);
-        QueueStory old = new QueueStory(f.log);
+        LogQueueModel old = new LogQueueModel(f.log);
         for (int i = 0; i < 40; i++) {
             old.send(1, 2, 100);
         }
@@ -267,7 +267,7 @@ class SnapshotTransferTest {
         IncomingSnapshot receiver = f.log.receiveSnapshot();
         transfer(leader.log, receiver, 4096);
         receiver.install();
-        same(new QueueStory(f.log), leader, "installed over an old log");
+        assertSameState(new LogQueueModel(f.log), leader, "installed over an old log");
         assertThat(f.log.term()).isEqualTo(9);
         assertThat(f.log.votedFor()).isEqualTo(candidate);
         assertThat(disk.list()).filteredOn(SnapshotFile::isName).hasSize(1);
@@ -275,8 +275,8 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whatTheLogAlreadyHoldsIsNotInstalled() {
-        QueueStory leader = leader();
+    void snapshotAlreadyInLogIsNotInstalled() {
+        LogQueueModel leader = leader();
         IncomingSnapshot receiver = leader.log.receiveSnapshot();
         transfer(leader.log, receiver, 4096);
         assertThat(receiver.install()).isNull();
@@ -284,8 +284,8 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void anUnfinishedOrDamagedTransferChangesNothing() {
-        QueueStory leader = leader();
+    void unfinishedOrCorruptTransferChangesNothing() {
+        LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         IncomingSnapshot unfinished = f.log.receiveSnapshot();
@@ -293,9 +293,9 @@ class SnapshotTransferTest {
             unfinished.write(0, source.read(0, 3000));
             assertThatThrownBy(unfinished::install).hasMessageContaining("not arrived completely");
             IncomingSnapshot second = f.log.receiveSnapshot();
-            byte[] piece = source.read(0, 3000);
-            piece[100] ^= 1;
-            assertThat(second.write(0, piece)).as("restarts the transfer").isZero();
+            byte[] chunk = source.read(0, 3000);
+            chunk[100] ^= 1;
+            assertThat(second.write(0, chunk)).as("restarts the transfer").isZero();
             second.close();
         }
         assertThat(disk.list()).noneMatch(name -> name.startsWith("carried-"));
@@ -304,13 +304,13 @@ class SnapshotTransferTest {
 
     @Test
     void aPowerCutAtAnyOperationLeavesTheOldStateOrTheNew() {
-        QueueStory leader = leader();
+        LogQueueModel leader = leader();
         int oldStates = 0;
         int newStates = 0;
         for (long n = 1; ; n++) {
             SimulatedDisk disk = new SimulatedDisk();
             LogFixture f = open(disk);
-            QueueStory old = new QueueStory(f.log);
+            LogQueueModel old = new LogQueueModel(f.log);
             for (int i = 0; i < 30; i++) {
                 old.send(1 + i % 2, 2, 90);
             }
@@ -332,15 +332,15 @@ class SnapshotTransferTest {
                 Random random = new Random(n);
                 int kept = pattern;
                 SimulatedDisk after = disk.crash(i -> kept == 0 ? false : kept == 1 || random.nextInt(4) < kept);
-                QueueStory found = new QueueStory(open(after).log);
+                LogQueueModel found = new LogQueueModel(open(after).log);
                 boolean isNew = found.log.snapshotIndex() == leader.applied;
                 assertThat(isNew || !finished).as("operation %s", n).isTrue();
-                same(found, isNew ? leader : old, "operation " + n + " pattern " + pattern);
+                assertSameState(found, isNew ? leader : old, "operation " + n + " pattern " + pattern);
                 oldStates += isNew ? 0 : 1;
                 newStates += isNew ? 1 : 0;
                 found.send(1, 1, 5);
                 found.log.sync();
-                new QueueStory(open(after.crash(i -> false)).log).checkBodies("after it, operation " + n);
+                new LogQueueModel(open(after.crash(i -> false)).log).checkBodies("after it, operation " + n);
             }
             if (finished) {
                 break;
@@ -352,7 +352,7 @@ class SnapshotTransferTest {
 
     @Test
     void aFullDeviceDelaysTheTransferOnly() {
-        QueueStory leader = leader();
+        LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         disk.capacity(disk.totalBytes() - disk.usableBytes() + 70_000);
@@ -369,13 +369,13 @@ class SnapshotTransferTest {
             }
         }
         receiver.install();
-        same(new QueueStory(f.log), leader, "after space was freed");
+        assertSameState(new LogQueueModel(f.log), leader, "after space was freed");
     }
 
     /** An fsync that failed on a full disk has lost the written data, and a retry would falsely succeed. */
     @Test
     void aDeviceThatIsFullBetweenTwoFilesDelaysTheTransferOnly() {
-        QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
+        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
         for (int i = 0; i < 70; i++) {
             leader.send(1, 1, 1 << 20);
         }
@@ -386,15 +386,15 @@ class SnapshotTransferTest {
         transfer(leader.log, first.log.receiveSnapshot(), 1 << 20);
 
         for (String operation : List.of("force carried-000000000001.seg.tmp", "create carried-000000000002.seg.tmp")) {
-            int refused = traced.trace().indexOf(operation);
-            assertThat(refused).isGreaterThanOrEqualTo((int) opened);
+            int failingOperation = traced.trace().indexOf(operation);
+            assertThat(failingOperation).isGreaterThanOrEqualTo((int) opened);
             SimulatedDisk disk = new SimulatedDisk();
             LogFixture f = open(disk);
             IncomingSnapshot receiver = f.log.receiveSnapshot();
-            disk.faultIn(refused + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
+            disk.faultIn(failingOperation + 1 - opened, SimulatedDisk.Fault.NO_SPACE);
             transfer(leader.log, receiver, 1 << 20);
             receiver.install();
-            same(new QueueStory(open(disk.crash(n -> false)).log), leader, "no space to " + operation);
+            assertSameState(new LogQueueModel(open(disk.crash(n -> false)).log), leader, "no space to " + operation);
         }
     }
 }

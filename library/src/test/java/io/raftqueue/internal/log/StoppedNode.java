@@ -14,7 +14,7 @@ final class StoppedNode {
 
     private StoppedNode() {}
 
-    static SimulatedDisk withEntries(boolean cleanly) {
+    static SimulatedDisk withEntries(boolean graceful) {
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = LogFixture.open(disk);
         f.log.saveTermAndVote(3, CANDIDATE);
@@ -22,37 +22,37 @@ final class StoppedNode {
             f.log.append(LogFixture.entries(i, i + 3, 3, 150));
             f.log.sync();
         }
-        if (cleanly) {
+        if (graceful) {
             f.close();
         }
         return disk.killed();
     }
 
     /** Returns whether the node starts. Asserts that either all data is intact or the error explains the rejection. */
-    static boolean starts(SimulatedDisk damaged, String story) {
-        SimulatedDisk before = damaged.killed();
-        try (LogFixture f = LogFixture.open(damaged)) {
+    static boolean starts(SimulatedDisk corrupted, String scenario) {
+        SimulatedDisk before = corrupted.killed();
+        try (LogFixture f = LogFixture.open(corrupted)) {
             List<Entry> all = f.all();
-            assertThat(all).as(story).hasSize((int) LAST);
+            assertThat(all).as(scenario).hasSize((int) LAST);
             for (Entry entry : all) {
                 assertThat(LogFixture.same(entry, LogFixture.entry(entry.index(), 3, 150)))
-                        .as(story)
+                        .as(scenario)
                         .isTrue();
             }
-            assertThat(f.log.term()).as(story).isEqualTo(3);
-            assertThat(f.log.votedFor()).as(story).isEqualTo(CANDIDATE);
+            assertThat(f.log.term()).as(scenario).isEqualTo(3);
+            assertThat(f.log.votedFor()).as(scenario).isEqualTo(CANDIDATE);
             return true;
-        } catch (DamagedLogException e) {
+        } catch (CorruptLogException e) {
             // The epoch has already advanced, and unreadable slot copies are rewritten.
             assertThat(e)
-                    .as(story)
+                    .as(scenario)
                     .hasMessageContaining("/simulated/")
                     .hasMessageContaining("Nothing in it was changed");
             if (SegmentHeader.sequenceOf(e.file()) >= 0 && before.list().contains(e.file())) {
-                assertThat(damaged.bytes(e.file())).as(story).isEqualTo(before.bytes(e.file()));
+                assertThat(corrupted.bytes(e.file())).as(scenario).isEqualTo(before.bytes(e.file()));
             }
         } catch (WrongDirectoryException e) {
-            assertThat(e).as(story).hasMessageContaining("/simulated");
+            assertThat(e).as(scenario).hasMessageContaining("/simulated");
         }
         return false;
     }
@@ -60,18 +60,18 @@ final class StoppedNode {
     /** Returns a directory with full segments, a snapshot, summaries and a compacted file. */
     static SimulatedDisk withMessages() {
         SimulatedDisk disk = new SimulatedDisk();
-        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
-        QueueStory story = new QueueStory(f.log);
+        LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
+        LogQueueModel scenario = new LogQueueModel(f.log);
         for (int i = 0; i < 90; i++) {
-            story.send(i % 10 == 0 ? 2 : 1, 1, 150);
+            scenario.send(i % 10 == 0 ? 2 : 1, 1, 150);
         }
-        story.take(1, 40);
-        story.snapshot();
+        scenario.take(1, 40);
+        scenario.snapshot();
         for (int i = 0; i < 4; i++) {
             f.log.reclaim();
         }
-        story.send(2, 3, 100);
-        story.take(1, 1);
+        scenario.send(2, 3, 100);
+        scenario.take(1, 1);
         f.close();
         assertThat(disk.list()).anyMatch(n -> n.startsWith("carried-")).anyMatch(n -> n.endsWith(".idx"));
         return disk.killed();
@@ -81,16 +81,16 @@ final class StoppedNode {
      * Returns whether all bodies are served. They are verified when read, so corruption surfaces at startup or on the
      * first read, never as a wrong body.
      */
-    static boolean servesMessages(SimulatedDisk damaged, String story) {
+    static boolean servesMessages(SimulatedDisk corrupted, String scenario) {
         try {
-            LogFixture f = LogFixture.open(damaged, LogFixture.SMALL, QueueStory.BODIES);
-            QueueStory found = new QueueStory(f.log);
-            assertThat(found.queues.get(1L)).as(story).containsExactly(42, 82);
-            assertThat(found.queues.get(2L)).as(story).containsExactly(1, 13);
-            found.checkBodies(story);
+            LogFixture f = LogFixture.open(corrupted, LogFixture.SMALL, LogQueueModel.BODIES);
+            LogQueueModel found = new LogQueueModel(f.log);
+            assertThat(found.queues.get(1L)).as(scenario).containsExactly(42, 82);
+            assertThat(found.queues.get(2L)).as(scenario).containsExactly(1, 13);
+            found.checkBodies(scenario);
             return true;
-        } catch (DamagedLogException | WrongDirectoryException e) {
-            assertThat(e).as(story).hasMessageContaining("/simulated");
+        } catch (CorruptLogException | WrongDirectoryException e) {
+            assertThat(e).as(scenario).hasMessageContaining("/simulated");
         }
         return false;
     }

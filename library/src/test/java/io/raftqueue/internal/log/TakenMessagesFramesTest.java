@@ -14,16 +14,16 @@ import org.junit.jupiter.api.Test;
 /** The taken messages that a transfer announces must be valid, and all of them must arrive. */
 class TakenMessagesFramesTest {
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     @Test
-    void aFirstFrameThatCannotBeBeginsTheTransferAnew() {
+    void invalidFirstFrameRestartsTheTransfer() {
         MessageRange good = new MessageRange(4, 2, 3);
         assertThat(afterFirstFrame(frame(List.of(good)))).isPositive();
         assertThat(afterFirstFrame(frame(List.of(good, new MessageRange(4, 5, 5), new MessageRange(6, 1, 1)))))
                 .isPositive();
-        List<List<MessageRange>> impossible = List.of(
+        List<List<MessageRange>> invalid = List.of(
                 List.of(new MessageRange(4, 0, 3)),
                 List.of(new MessageRange(4, -5, 3)),
                 List.of(new MessageRange(4, 2, 0)),
@@ -39,19 +39,19 @@ class TakenMessagesFramesTest {
                 List.of(good, good),
                 List.of(good, new MessageRange(4, 1, 1)), // in the wrong order
                 List.of(new MessageRange(6, 1, 1), good));
-        for (List<MessageRange> ranges : impossible) {
+        for (List<MessageRange> ranges : invalid) {
             assertThat(afterFirstFrame(frame(ranges))).as("%s", ranges).isZero();
         }
     }
 
     @Test
-    void aNumberOfRangesThatCannotBeBeginsTheTransferAnew() {
+    void invalidRangeCountRestartsTheTransfer() {
         byte[] frame = frame(List.of(new MessageRange(4, 2, 3)));
-        int countAt = frame.length - TransferFormat.FRAME_TAIL - 28;
+        int countAt = frame.length - TransferFormat.FRAME_TRAILER_BYTES - 28;
         for (int count : new int[] {-1, 0, 2, 1 << 20, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
-            byte[] payload =
-                    Arrays.copyOfRange(frame, TransferFormat.FRAME_HEAD, frame.length - TransferFormat.FRAME_TAIL);
-            ByteBuffer.wrap(payload).putInt(countAt - TransferFormat.FRAME_HEAD, count);
+            byte[] payload = Arrays.copyOfRange(
+                    frame, TransferFormat.FRAME_HEADER_BYTES, frame.length - TransferFormat.FRAME_TRAILER_BYTES);
+            ByteBuffer.wrap(payload).putInt(countAt - TransferFormat.FRAME_HEADER_BYTES, count);
             assertThat(afterFirstFrame(TransferFormat.frame(TransferFormat.SNAPSHOT, payload)))
                     .as("%d ranges", count)
                     .isZero();
@@ -60,7 +60,7 @@ class TakenMessagesFramesTest {
 
     /** All announced messages must arrive, in order. */
     @Test
-    void messagesThatWereNotAnnouncedSoBeginTheTransferAnew() {
+    void unannouncedMessagesRestartTheTransfer() {
         byte[] first = frame(List.of(new MessageRange(4, 2, 3)));
         byte[] taken = messages(4, 2, 3);
         byte[] waiting = messages(4, 10, 2);

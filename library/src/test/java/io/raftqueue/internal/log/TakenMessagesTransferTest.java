@@ -17,26 +17,26 @@ import org.junit.jupiter.api.Test;
  */
 class TakenMessagesTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
-        return LogFixture.open(disk, LogFixture.SMALL, QueueStory.BODIES);
+        return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
     }
 
     /**
      * Returns a leader on which 10 of 30 messages of queue 1 and all 8 of queue 2 are taken, and queue 3 is deleted.
      */
-    private static QueueStory leader() {
-        QueueStory story = new QueueStory(open(new SimulatedDisk()).log);
-        story.log.saveTermAndVote(4, null);
+    private static LogQueueModel leader() {
+        LogQueueModel model = new LogQueueModel(open(new SimulatedDisk()).log);
+        model.log.saveTermAndVote(4, null);
         for (int i = 0; i < 10; i++) {
-            story.send(1, 3, 300);
+            model.send(1, 3, 300);
         }
-        story.send(2, 8, 100);
-        story.send(3, 4, 100);
-        story.take(1, 10);
-        story.take(2, 8);
-        story.take(3, 2);
-        story.drop(3);
-        story.snapshot();
-        return story;
+        model.send(2, 8, 100);
+        model.send(3, 4, 100);
+        model.take(1, 10);
+        model.take(2, 8);
+        model.take(3, 2);
+        model.drop(3);
+        model.snapshot();
+        return model;
     }
 
     private static final List<MessageRange> WANTED = List.of(
@@ -50,17 +50,17 @@ class TakenMessagesTransferTest {
     private static byte[] stream(SegmentedLog leader, List<MessageRange> wanted) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         try (OutgoingSnapshot source = leader.openSnapshotSource(snapshot -> wanted)) {
-            for (byte[] piece = source.read(0, 1000); piece.length > 0; piece = source.read(all.size(), 1000)) {
-                all.writeBytes(piece);
+            for (byte[] chunk = source.read(0, 1000); chunk.length > 0; chunk = source.read(all.size(), 1000)) {
+                all.writeBytes(chunk);
             }
         }
         return all.toByteArray();
     }
 
-    private static IncomingSnapshot received(SegmentedLog log, byte[] stream, int pieceBytes) {
+    private static IncomingSnapshot received(SegmentedLog log, byte[] stream, int chunkBytes) {
         IncomingSnapshot receiver = log.receiveSnapshot();
-        for (int at = 0; at < stream.length; at += pieceBytes) {
-            receiver.write(at, Arrays.copyOfRange(stream, at, Math.min(stream.length, at + pieceBytes)));
+        for (int at = 0; at < stream.length; at += chunkBytes) {
+            receiver.write(at, Arrays.copyOfRange(stream, at, Math.min(stream.length, at + chunkBytes)));
         }
         return receiver;
     }
@@ -77,7 +77,7 @@ class TakenMessagesTransferTest {
         for (long id = 0; id < head; id++) {
             byte[] body = log.body(queue, id);
             if (body != null) {
-                assertThat(body).isEqualTo(QueueStory.body(queue, id, body.length));
+                assertThat(body).isEqualTo(LogQueueModel.body(queue, id, body.length));
                 readable.add(id);
             }
             assertThat(log.holds(new MessageRange(queue, id, 1))).isEqualTo(body != null);
@@ -86,14 +86,14 @@ class TakenMessagesTransferTest {
     }
 
     @Test
-    void whatWasAskedForCanBeReadAndNothingElseBelowTheHead() {
-        QueueStory leader = leader();
+    void onlyRequestedMessagesBelowHeadAreReadable() {
+        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
-        for (int pieceBytes : new int[] {1, 77, stream.length}) {
+        for (int chunkBytes : new int[] {1, 77, stream.length}) {
             LogFixture f = open(new SimulatedDisk());
-            received(f.log, stream, pieceBytes).install();
-            QueueStory follower = new QueueStory(f.log);
-            assertThat(QueueStory.encode(follower.queues)).isEqualTo(QueueStory.encode(leader.queues));
+            received(f.log, stream, chunkBytes).install();
+            LogQueueModel follower = new LogQueueModel(f.log);
+            assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
             follower.checkBodies("waiting messages");
             assertThat(readable(f.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
             assertThat(readable(f.log, 2, 9)).hasSize(8);
@@ -105,8 +105,8 @@ class TakenMessagesTransferTest {
     }
 
     @Test
-    void figuresAreThoseOfTheSnapshotAlone() {
-        QueueStory leader = new QueueStory(open(new SimulatedDisk()).log);
+    void countersExcludeTakenMessages() {
+        LogQueueModel leader = new LogQueueModel(open(new SimulatedDisk()).log);
         for (int i = 0; i < 40; i++) {
             leader.send(1, 50, 10);
         }
@@ -116,7 +116,7 @@ class TakenMessagesTransferTest {
         installed(both.get(0).log, stream(leader.log, List.of()));
         installed(both.get(1).log, stream(leader.log, List.of(new MessageRange(1, 1, 1))));
         for (LogFixture f : both) {
-            QueueStory follower = new QueueStory(f.log);
+            LogQueueModel follower = new LogQueueModel(f.log);
             follower.send(2, 1, 10_000); // so that there is another file
             assertThat(f.log.snapshotWouldFreeSpace()).isFalse();
             follower.take(1, 11);
@@ -132,8 +132,8 @@ class TakenMessagesTransferTest {
     }
 
     @Test
-    void theyAreForgottenByTheSecondCallAndTheirFileGoes() {
-        QueueStory leader = leader();
+    void secondReclaimReleasesTakenMessagesAndTheirFile() {
+        LogQueueModel leader = leader();
         leader.take(1, 20);
         leader.snapshot();
         SimulatedDisk disk = new SimulatedDisk();
@@ -150,12 +150,12 @@ class TakenMessagesTransferTest {
 
     /** Otherwise the first reclaim would delete them with the file that they arrived in. */
     @Test
-    void theyMoveWithWhatIsCopiedForward() {
-        QueueStory leader = leader();
+    void takenMessagesSurviveCompaction() {
+        LogQueueModel leader = leader();
         SimulatedDisk disk = new SimulatedDisk();
         LogFixture f = open(disk);
         installed(f.log, stream(leader.log, List.of(new MessageRange(1, 2, 1))));
-        QueueStory follower = new QueueStory(f.log);
+        LogQueueModel follower = new LogQueueModel(f.log);
         List<String> before =
                 disk.list().stream().filter(n -> n.startsWith("carried-")).toList();
         follower.take(1, 19);
@@ -170,14 +170,14 @@ class TakenMessagesTransferTest {
     }
 
     @Test
-    void aRestartForgetsThemAndNothingElse() {
-        QueueStory leader = leader();
+    void restartDropsOnlyTakenMessages() {
+        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         SimulatedDisk disk = new SimulatedDisk();
         installed(open(disk).log, stream);
         LogFixture again = open(disk.crash(n -> false));
-        QueueStory follower = new QueueStory(again.log);
-        assertThat(QueueStory.encode(follower.queues)).isEqualTo(QueueStory.encode(leader.queues));
+        LogQueueModel follower = new LogQueueModel(again.log);
+        assertThat(LogQueueModel.encode(follower.queues)).isEqualTo(LogQueueModel.encode(leader.queues));
         follower.checkBodies("restarted");
         assertThat(readable(again.log, 1, 11)).isEmpty();
         follower.take(1, 20);
@@ -189,8 +189,8 @@ class TakenMessagesTransferTest {
     }
 
     @Test
-    void whatTheLeaderHasForgottenIsLeftOut() {
-        QueueStory leader = leader();
+    void messagesReclaimedByLeaderAreOmitted() {
+        LogQueueModel leader = leader();
         leader.log.reclaim();
         leader.log.reclaim();
         assertThat(readable(leader.log, 1, 11)).as("forgotten").isEmpty();
@@ -199,30 +199,30 @@ class TakenMessagesTransferTest {
 
     /** The forwarding member's copy has gaps. */
     @Test
-    void whoWasBroughtThemPassesThemOn() {
-        QueueStory leader = leader();
+    void receiverForwardsTakenMessages() {
+        LogQueueModel leader = leader();
         LogFixture second = open(new SimulatedDisk());
         installed(second.log, stream(leader.log, WANTED));
         LogFixture third = open(new SimulatedDisk());
         installed(third.log, stream(second.log, List.of(new MessageRange(1, 1, 10), new MessageRange(2, 3, 1))));
         assertThat(readable(third.log, 1, 11)).containsExactly(2L, 3L, 4L, 7L, 8L);
         assertThat(readable(third.log, 2, 9)).containsExactly(3L);
-        new QueueStory(third.log).checkBodies("third");
+        new LogQueueModel(third.log).checkBodies("third");
     }
 
     /** A range may extend into the waiting messages or overlap another range. */
     @Test
-    void nothingTravelsTwice() {
-        QueueStory leader = leader();
+    void noMessageIsSentTwice() {
+        LogQueueModel leader = leader();
         byte[] once = stream(leader.log, List.of(new MessageRange(1, 4, 7)));
-        byte[] asked = stream(
+        byte[] requested = stream(
                 leader.log, List.of(new MessageRange(1, 6, 20), new MessageRange(1, 4, 4), new MessageRange(1, 5, 1)));
-        assertThat(asked).isEqualTo(once);
+        assertThat(requested).isEqualTo(once);
     }
 
     @Test
     void theStreamIsTheSameFromEveryOffset() {
-        QueueStory leader = leader();
+        LogQueueModel leader = leader();
         byte[] stream = stream(leader.log, WANTED);
         Random random = new Random(3);
         try (OutgoingSnapshot source = leader.log.openSnapshotSource(snapshot -> WANTED)) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** A new kind of command is proposed only when every member reads it. */
 class FormatLevelsTest {
-    private final Map<Integer, Integer> told = new HashMap<>();
+    private final Map<Integer, Integer> reported = new HashMap<>();
     private final FormatLevels levels = new FormatLevels(member(1).incarnation());
 
     private static Member member(int i) {
@@ -28,50 +28,50 @@ class FormatLevelsTest {
         }
         levels.update(
                 new Configuration(new UUID(1, 1), all),
-                m -> told.getOrDefault((int) m.incarnation().getLeastSignificantBits(), 0));
+                m -> reported.getOrDefault((int) m.incarnation().getLeastSignificantBits(), 0));
         return levels.common();
     }
 
     @Test
-    void aLoneMemberNeedsNobodysConsent() {
-        assertThat(levels.common()).isEqualTo(CommandCodec.FIRST_LEVEL);
+    void singleMemberUsesLatestLevel() {
+        assertThat(levels.common()).isEqualTo(CommandCodec.LEVEL_1);
         assertThat(common(1)).isEqualTo(CommandCodec.LEVEL);
     }
 
     @Test
-    void aRollingUpgradeEndsWithTheLastMember() {
-        told.put(2, CommandCodec.LEVEL);
-        told.put(3, CommandCodec.FIRST_LEVEL);
-        assertThat(common(1, 2, 3)).isEqualTo(CommandCodec.FIRST_LEVEL);
-        told.remove(3);
-        assertThat(common(1, 2, 3)).as("while it restarts").isEqualTo(CommandCodec.FIRST_LEVEL);
-        told.put(3, CommandCodec.LEVEL);
+    void levelRisesWhenLastMemberIsUpgraded() {
+        reported.put(2, CommandCodec.LEVEL);
+        reported.put(3, CommandCodec.LEVEL_1);
+        assertThat(common(1, 2, 3)).isEqualTo(CommandCodec.LEVEL_1);
+        reported.remove(3);
+        assertThat(common(1, 2, 3)).as("while it restarts").isEqualTo(CommandCodec.LEVEL_1);
+        reported.put(3, CommandCodec.LEVEL);
         assertThat(common(1, 2, 3)).isEqualTo(CommandCodec.LEVEL);
-        told.put(2, CommandCodec.FIRST_LEVEL);
-        assertThat(common(1, 2, 3)).as("and back again").isEqualTo(CommandCodec.FIRST_LEVEL);
+        reported.put(2, CommandCodec.LEVEL_1);
+        assertThat(common(1, 2, 3)).as("and back again").isEqualTo(CommandCodec.LEVEL_1);
     }
 
     @Test
-    void aMemberThatIsAwayCountsByWhatItSaidLastAndANewOneByNothing() {
-        told.put(2, CommandCodec.LEVEL);
+    void downMemberCountsWithLastLevelAndNewMemberWithFirstLevel() {
+        reported.put(2, CommandCodec.LEVEL);
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
-        told.clear();
+        reported.clear();
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
-        assertThat(common(1, 2, 3)).isEqualTo(CommandCodec.FIRST_LEVEL);
+        assertThat(common(1, 2, 3)).isEqualTo(CommandCodec.LEVEL_1);
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
     }
 
     @Test
-    void whatTheLogHasAllMustReadWhoeverIsAway() {
-        assertThat(common(1, 2)).isEqualTo(CommandCodec.FIRST_LEVEL);
-        levels.applied(CommandCodec.LEVEL);
+    void levelAlreadyInLogIsAlwaysAllowed() {
+        assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL_1);
+        levels.onApplied(CommandCodec.LEVEL);
         assertThat(levels.common()).isEqualTo(CommandCodec.LEVEL);
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
     }
 
     @Test
-    void aNewerReleaseReadsWhatThisOneDoes() {
-        told.put(2, CommandCodec.LEVEL + 1);
+    void newerReleaseReadsCurrentLevel() {
+        reported.put(2, CommandCodec.LEVEL + 1);
         assertThat(common(1, 2)).isEqualTo(CommandCodec.LEVEL);
     }
 
@@ -79,10 +79,10 @@ class FormatLevelsTest {
     void onlyAConnectedMemberRulesOutALevel() {
         common(1, 2);
         assertThat(levels.ceiling()).as("has not reported yet").isEqualTo(CommandCodec.LEVEL);
-        told.put(2, CommandCodec.FIRST_LEVEL);
+        reported.put(2, CommandCodec.LEVEL_1);
         common(1, 2);
-        assertThat(levels.ceiling()).isEqualTo(CommandCodec.FIRST_LEVEL);
-        told.clear();
+        assertThat(levels.ceiling()).isEqualTo(CommandCodec.LEVEL_1);
+        reported.clear();
         common(1, 2);
         assertThat(levels.ceiling()).as("it may come back upgraded").isEqualTo(CommandCodec.LEVEL);
     }

@@ -12,24 +12,24 @@ import org.junit.jupiter.api.Test;
 class PeerHealthTest {
     private static final UUID OTHER = new UUID(0, 2);
 
-    private final PeerHealth acquaintances = new PeerHealth(new UUID(0, 1), (to, message) -> {});
+    private final PeerHealth health = new PeerHealth(new UUID(0, 1), (to, message) -> {});
 
     /** The "last contact" stays accurate even if the connection has broken since. */
     @Test
-    void whoseConnectionBrokeIsAbsentAtOnceAndWasHeardWhenItWasHeard() {
-        long heard = TimeUnit.SECONDS.toNanos(10);
-        long now = heard + TimeUnit.MILLISECONDS.toNanos(20);
-        acquaintances.heard(OTHER, true, heard);
-        assertThat(acquaintances.present(OTHER, now)).isTrue();
+    void brokenConnectionMarksMemberDownAndKeepsLastContact() {
+        long contactAt = TimeUnit.SECONDS.toNanos(10);
+        long now = contactAt + TimeUnit.MILLISECONDS.toNanos(20);
+        health.recordContact(OTHER, true, contactAt);
+        assertThat(health.isUp(OTHER, now)).isTrue();
 
-        acquaintances.lost(OTHER);
+        health.lost(OTHER);
 
-        assertThat(acquaintances.present(OTHER, now)).isFalse();
-        assertThat(acquaintances.full(OTHER, now)).isFalse();
-        assertThat(acquaintances.silence(OTHER, now)).isEqualTo(now - heard);
+        assertThat(health.isUp(OTHER, now)).isFalse();
+        assertThat(health.isDiskFull(OTHER, now)).isFalse();
+        assertThat(health.silenceNanos(OTHER, now)).isEqualTo(now - contactAt);
 
-        acquaintances.heard(OTHER, now);
-        assertThat(acquaintances.present(OTHER, now)).isTrue();
+        health.recordContact(OTHER, now);
+        assertThat(health.isUp(OTHER, now)).isTrue();
     }
 
     /** A rejected sender must learn which machine needs disk space; it is rarely the one that it called. */
@@ -41,8 +41,8 @@ class PeerHealthTest {
                         new Member("node01", new UUID(0, 1), "a:1", "", true),
                         new Member("node02", OTHER, "a:2", "", true),
                         new Member("node03", new UUID(0, 3), "a:3", "", true)));
-        acquaintances.heard(OTHER, true, 5);
-        acquaintances.heard(new UUID(0, 3), false, 5);
-        assertThat(acquaintances.nearlyFull(members, 6)).containsExactly("node02");
+        health.recordContact(OTHER, true, 5);
+        health.recordContact(new UUID(0, 3), false, 5);
+        assertThat(health.nearlyFull(members, 6)).containsExactly("node02");
     }
 }

@@ -12,44 +12,44 @@ class DuplicateProcessesTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final UUID NODE = new UUID(1, 1);
 
-    private final DuplicateProcesses live = new DuplicateProcesses(NODE::equals);
+    private final DuplicateProcesses duplicates = new DuplicateProcesses(NODE::equals);
 
     @Test
-    void theSuccessorOfAProcessThatEndedIsHeardAtOnce() {
-        assertThat(live.spoke(NODE, 7, SECOND)).isEqualTo(Verdict.HEAR);
-        live.ended(NODE, 7);
-        assertThat(live.spoke(NODE, 8, SECOND + 1)).isEqualTo(Verdict.HEAR);
+    void successorOfDisconnectedProcessIsAcceptedImmediately() {
+        assertThat(duplicates.onMessage(NODE, 7, SECOND)).isEqualTo(Verdict.ACCEPT);
+        duplicates.onDisconnected(NODE, 7);
+        assertThat(duplicates.onMessage(NODE, 8, SECOND + 1)).isEqualTo(Verdict.ACCEPT);
     }
 
     @Test
-    void theSuccessorOfAProcessThatLostPowerIsHeardAfterItsSilenceAndNobodyCallsItATwin() {
-        live.spoke(NODE, 7, SECOND);
-        assertThat(live.spoke(NODE, 8, 2 * SECOND)).isEqualTo(Verdict.IGNORE);
-        assertThat(live.spoke(NODE, 8, 3 * SECOND)).isEqualTo(Verdict.IGNORE);
-        assertThat(live.spoke(NODE, 8, 4 * SECOND)).isEqualTo(Verdict.HEAR);
-        assertThat(live.spoke(NODE, 8, 5 * SECOND)).isEqualTo(Verdict.HEAR);
+    void successorOfCrashedProcessIsAcceptedAfterTimeoutAndNeverRejected() {
+        duplicates.onMessage(NODE, 7, SECOND);
+        assertThat(duplicates.onMessage(NODE, 8, 2 * SECOND)).isEqualTo(Verdict.IGNORE);
+        assertThat(duplicates.onMessage(NODE, 8, 3 * SECOND)).isEqualTo(Verdict.IGNORE);
+        assertThat(duplicates.onMessage(NODE, 8, 4 * SECOND)).isEqualTo(Verdict.ACCEPT);
+        assertThat(duplicates.onMessage(NODE, 8, 5 * SECOND)).isEqualTo(Verdict.ACCEPT);
     }
 
     @Test
-    void theSecondOfTwoLiveProcessesIsRefusedForAsLongAsTheFirstSpeaks() {
-        live.spoke(NODE, 7, SECOND);
-        assertThat(live.spoke(NODE, 8, 2 * SECOND)).isEqualTo(Verdict.IGNORE);
+    void secondProcessIsRejectedWhileFirstIsActive() {
+        duplicates.onMessage(NODE, 7, SECOND);
+        assertThat(duplicates.onMessage(NODE, 8, 2 * SECOND)).isEqualTo(Verdict.IGNORE);
         for (int i = 3; i < 60; i++) {
-            assertThat(live.spoke(NODE, 7, i * SECOND)).isEqualTo(Verdict.HEAR);
-            assertThat(live.spoke(NODE, 8, i * SECOND + 1)).isEqualTo(Verdict.REFUSE);
+            assertThat(duplicates.onMessage(NODE, 7, i * SECOND)).isEqualTo(Verdict.ACCEPT);
+            assertThat(duplicates.onMessage(NODE, 8, i * SECOND + 1)).isEqualTo(Verdict.REJECT);
         }
-        assertThat(live.spoke(NODE, 8, 70 * SECOND)).isEqualTo(Verdict.HEAR);
-        assertThat(live.spoke(NODE, 7, 71 * SECOND)).isEqualTo(Verdict.IGNORE);
+        assertThat(duplicates.onMessage(NODE, 8, 70 * SECOND)).isEqualTo(Verdict.ACCEPT);
+        assertThat(duplicates.onMessage(NODE, 7, 71 * SECOND)).isEqualTo(Verdict.IGNORE);
     }
 
     @Test
-    void manyStrangersDoNotPushOutAMemberThatIsSilentForAMoment() {
-        assertThat(live.spoke(NODE, 7, SECOND)).isEqualTo(Verdict.HEAR);
+    void nonMembersDoNotEvictIdleMember() {
+        assertThat(duplicates.onMessage(NODE, 7, SECOND)).isEqualTo(Verdict.ACCEPT);
         for (int i = 0; i < 10_000; i++) {
-            live.spoke(new UUID(2, i), 9, SECOND + i);
+            duplicates.onMessage(new UUID(2, i), 9, SECOND + i);
         }
-        assertThat(live.spoke(NODE, 8, SECOND + 10_000)).isEqualTo(Verdict.IGNORE);
-        assertThat(live.isOfMember(7)).isTrue();
-        assertThat(live.isOfMember(9)).isFalse();
+        assertThat(duplicates.onMessage(NODE, 8, SECOND + 10_000)).isEqualTo(Verdict.IGNORE);
+        assertThat(duplicates.isMemberProcess(7)).isTrue();
+        assertThat(duplicates.isMemberProcess(9)).isFalse();
     }
 }

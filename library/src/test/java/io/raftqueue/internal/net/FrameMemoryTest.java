@@ -16,38 +16,38 @@ public class FrameMemoryTest {
     private final FrameMemory memory = new FrameMemory(10 * MEBI, 8 * MEBI);
 
     @Test
-    void strangersAreRefusedBeyondTheirPartAndMembersHaveTheirs() throws Exception {
+    void nonMembersAndMembersHaveSeparateBudgets() throws Exception {
         for (int i = 0; i < 8; i++) {
-            memory.take(MEBI, false);
+            memory.acquire(MEBI, false);
         }
-        assertThatThrownBy(() -> memory.take(MEBI, false)).isInstanceOf(IOException.class);
-        memory.giveBack(MEBI, false);
-        memory.take(MEBI, false);
-        memory.take(5 * MEBI, true);
-        memory.take(5 * MEBI, true);
+        assertThatThrownBy(() -> memory.acquire(MEBI, false)).isInstanceOf(IOException.class);
+        memory.release(MEBI, false);
+        memory.acquire(MEBI, false);
+        memory.acquire(5 * MEBI, true);
+        memory.acquire(5 * MEBI, true);
         var next = new FutureTask<>(() -> {
-            memory.take(MEBI, true);
+            memory.acquire(MEBI, true);
             return true;
         });
         var reader = new Thread(next);
         reader.start();
         await().until(() -> reader.getState() == Thread.State.WAITING);
-        memory.giveBack(5 * MEBI, true);
+        memory.release(5 * MEBI, true);
         assertThat(next.get()).isTrue();
     }
 
     @Test
     void framesBeyondTheLimitAreReadOneAtATimeAndBlockNoOthers() throws Exception {
-        memory.take(20 * MEBI, true);
-        memory.take(5 * MEBI, true);
+        memory.acquire(20 * MEBI, true);
+        memory.acquire(5 * MEBI, true);
         var next = new FutureTask<>(() -> {
-            memory.take(6 * MEBI, true);
+            memory.acquire(6 * MEBI, true);
             return true;
         });
         var reader = new Thread(next);
         reader.start();
         await().until(() -> reader.getState() == Thread.State.WAITING);
-        memory.giveBack(20 * MEBI, true);
+        memory.release(20 * MEBI, true);
         assertThat(next.get()).isTrue();
     }
 }

@@ -29,7 +29,7 @@ public class FramesTest {
     }
 
     @Test
-    void whatWasSentIsRead() throws IOException {
+    void framesRoundTrip() throws IOException {
         Random random = new Random(1);
         for (int length : new int[] {1, 2, 1000, 1 << 20, (1 << 20) + 1, 5 << 20}) {
             byte[] payload = new byte[length];
@@ -39,7 +39,7 @@ public class FramesTest {
     }
 
     @Test
-    void theGreetingSaysWhoAndWhichVersion() throws IOException {
+    void greetingCarriesProcessIdAndVersion() throws IOException {
         assertThat(Frames.readGreeting(in(Frames.greeting(-7)))).isEqualTo(-7);
         assertThatThrownBy(() -> Frames.readGreeting(in("GET / HTTP/1.1".getBytes())))
                 .hasMessage("not a RaftQueue peer");
@@ -51,7 +51,7 @@ public class FramesTest {
     }
 
     @Test
-    void damageEndsTheConnection() {
+    void corruptOrTruncatedFrameFails() {
         byte[] good = frame(new byte[] {1, 2, 3, 4, 5});
         for (int i = 0; i < good.length; i++) {
             byte[] bad = good.clone();
@@ -63,7 +63,7 @@ public class FramesTest {
     }
 
     @Test
-    void aLengthThatNoFrameHasIsRefused() {
+    void invalidLengthIsRejected() {
         for (int length : new int[] {0, -1, Integer.MIN_VALUE, Integer.MAX_VALUE, Frames.MAX_PAYLOAD + 1}) {
             byte[] bytes = ByteBuffer.allocate(64).putInt(length).array();
             assertThatThrownBy(() -> read(in(bytes)))

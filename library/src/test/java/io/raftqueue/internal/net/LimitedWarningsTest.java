@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Warnings that any peer can trigger at any rate do not flood the log. */
 class LimitedWarningsTest {
     @Test
-    void areSaidAFewTimesAMinuteThenCounted() {
+    void logsAFewPerMinuteAndCountsTheRest() {
         List<String> lines = new ArrayList<>();
         LimitedWarnings warnings = new LimitedWarnings(2, lines::add);
         long now = -5;

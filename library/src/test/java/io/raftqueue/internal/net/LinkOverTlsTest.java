@@ -34,12 +34,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class LinkOverTlsTest {
     private static final int TLS_HANDSHAKE = 0x16;
-    private static final int NARROW = 4_096;
+    private static final int SMALL_BUFFER_BYTES = 4_096;
 
     private final TestAuthority shop = new TestAuthority("shop");
     private ServerSocket member;
-    private NodeTls own;
-    private NodeTls others;
+    private NodeTls localTls;
+    private NodeTls peerTls;
     private PeerLink link;
 
     @TempDir
@@ -48,19 +48,19 @@ class LinkOverTlsTest {
     @BeforeEach
     void open() throws IOException {
         member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
-        member.setReceiveBufferSize(NARROW);
-        own = certificates("node01");
-        others = certificates("node02");
+        member.setReceiveBufferSize(SMALL_BUFFER_BYTES);
+        localTls = certificates("node01");
+        peerTls = certificates("node02");
         var address = new HostPort("localhost", member.getLocalPort());
-        link = new PeerLink(address, 1, LinkOverTlsTest::narrow, own, false, idle -> {});
+        link = new PeerLink(address, 1, LinkOverTlsTest::narrow, localTls, false, idle -> {});
         link.start(Thread::start);
     }
 
     @AfterEach
     void close() throws IOException {
         link.close();
-        own.close();
-        others.close();
+        localTls.close();
+        peerTls.close();
         member.close();
     }
 
@@ -70,12 +70,13 @@ class LinkOverTlsTest {
     }
 
     private static SocketChannel narrow(InetSocketAddress to, int timeoutMillis) throws IOException {
-        return PeerConnections.connect(to, timeoutMillis).setOption(StandardSocketOptions.SO_SNDBUF, NARROW);
+        return PeerConnections.connect(to, timeoutMillis)
+                .setOption(StandardSocketOptions.SO_SNDBUF, SMALL_BUFFER_BYTES);
     }
 
     @Test
     @Tag("slow")
-    void aPlainConnectionIsReplacedOnceTheOtherSideSpeaksTlsAndNoFrameIsCut() throws Exception {
+    void plaintextConnectionIsUpgradedWithoutTruncatingFrames() throws Exception {
         byte[] large = new byte[1 << 20];
         link.send(large);
         link.send("next".getBytes());
@@ -84,11 +85,11 @@ class LinkOverTlsTest {
         }
         DataInputStream secure = null;
         try (Socket plain = member.accept()) {
-            var pulses = new KeepAlive(plain.getInputStream(), plain.getOutputStream());
-            DataInputStream in = greeted(pulses);
+            var keepAlive = new KeepAlive(plain.getInputStream(), plain.getOutputStream());
+            DataInputStream in = readGreeting(keepAlive);
             member.setSoTimeout(100);
             while (secure == null) {
-                pulses.pulseIfDue(); // it is alive, but reads nothing
+                keepAlive.sendIfDue(); // it is alive, but reads nothing
                 try {
                     secure = overTls(member.accept());
                 } catch (IOException notYet) {
@@ -103,7 +104,7 @@ class LinkOverTlsTest {
 
     /** Members may have moved, so that another one now has this address. */
     @Test
-    void whatIsForOneMemberIsNotSentToAnother() throws Exception {
+    void frameForOneMemberIsNotSentToAnother() throws Exception {
         link.send("for node03".getBytes(), "node03");
         link.send("for node02".getBytes(), "node02");
         link.send("for anybody".getBytes(), null);
@@ -112,7 +113,7 @@ class LinkOverTlsTest {
             DataInputStream in = overTls(socket);
             assertThat(new String(FramesTest.read(in))).isEqualTo("for node02");
             assertThat(new String(FramesTest.read(in))).isEqualTo("for anybody");
-            await().until(() -> String.valueOf(link.trouble())
+            await().until(() -> String.valueOf(link.connectionProblem())
                     .equals("the certificate there is not that of node03: urn:raftqueue:shop:node02"));
         }
     }
@@ -142,31 +143,32 @@ class LinkOverTlsTest {
 
     /** Such a connection gets no keepalives, so it is reopened every few seconds. */
     @Test
-    void aNewConnectionToTheWrongMemberIsNoEndOfTheTrouble() throws Exception {
-        var often = await().pollInterval(Duration.ofMillis(5));
+    void reconnectingToWrongMemberKeepsReportingTheProblem() throws Exception {
+        var fastPolling = await().pollInterval(Duration.ofMillis(5));
         link.send("for node03".getBytes(), "node03");
         try (Socket first = member.accept()) {
             overTls(first);
-            often.until(() -> link.trouble() != null);
+            fastPolling.until(() -> link.connectionProblem() != null);
         }
-        often.until(() -> !link.connected());
+        fastPolling.until(() -> !link.connected());
         link.send("for node03".getBytes(), "node03");
         try (Socket second = member.accept()) {
             overTls(second);
-            often.during(Duration.ofMillis(200))
-                    .failFast(() -> link.trouble() == null)
+            fastPolling
+                    .during(Duration.ofMillis(200))
+                    .failFast(() -> link.connectionProblem() == null)
                     .until(link::connected);
         }
     }
 
     private DataInputStream overTls(Socket socket) throws IOException {
-        var secure = others.accept(socket, socket.getInputStream(), 2_000);
-        assertThat(secure.isOf("node01")).isTrue();
-        return greeted(new KeepAlive(secure.input(), secure.output()));
+        var secure = peerTls.accept(socket, socket.getInputStream(), 2_000);
+        assertThat(secure.identifies("node01")).isTrue();
+        return readGreeting(new KeepAlive(secure.input(), secure.output()));
     }
 
-    private static DataInputStream greeted(KeepAlive pulses) throws IOException {
-        DataInputStream in = new DataInputStream(pulses);
+    private static DataInputStream readGreeting(KeepAlive keepAlive) throws IOException {
+        DataInputStream in = new DataInputStream(keepAlive);
         Frames.readGreeting(in);
         return in;
     }

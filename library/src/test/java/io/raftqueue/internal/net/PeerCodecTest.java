@@ -9,13 +9,13 @@ import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Consensus;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
@@ -54,23 +54,23 @@ public class PeerCodecTest {
                 from(new Consensus(new io.raftqueue.internal.consensus.Envelope(
                         CLUSTER, SENDER, TARGET, new RaftMessage.Heartbeat(7, 3, 12, 1000)))));
         all.put("forward", from(new Forward(65_536, 9, new byte[] {1, 2, 3})));
-        all.put("forward-refused", from(new ForwardRefused(65_536, 8)));
+        all.put("forward-refused", from(new ForwardRejected(65_536, 8)));
         all.put("hello", new Envelope(null, SENDER, "node01", "app1:3001", null, new Hello("app2:3001")));
         all.put(
                 "hello-answer",
-                from(new HelloAnswer(
+                from(new HelloResponse(
                         "node02", "app2:3001", "app2:3000", CLUSTER, true, "node03", "app3:3001", "app2:3001")));
         all.put(
                 "hello-answer-of-a-stranger",
-                from(new HelloAnswer("node02", "[::1]:3001", "", null, false, "", "", "app2:3001")));
+                from(new HelloResponse("node02", "[::1]:3001", "", null, false, "", "", "app2:3001")));
         all.put("presence", from(new Presence(true)));
-        all.put("calendar", from(new PeerMessage.Calendar(86_400_000)));
+        all.put("calendar", from(new PeerMessage.WallClockTime(86_400_000)));
         all.put("restored", from(new PeerMessage.Restored()));
         all.put("found", from(new InitialConfiguration(configuration("app1:3001"))));
         all.put("admin-join", from(new Admin(5, Admin.Kind.JOIN, "nöde", "app4:3001", false, 10_000)));
         all.put("admin-remove", from(new Admin(6, Admin.Kind.REMOVE, "node03", "", true, 10_000)));
-        for (AdminAnswer.Outcome outcome : AdminAnswer.Outcome.values()) {
-            all.put("admin-answer-" + outcome, from(new AdminAnswer(5, outcome, "why")));
+        for (AdminResponse.Outcome outcome : AdminResponse.Outcome.values()) {
+            all.put("admin-answer-" + outcome, from(new AdminResponse(5, outcome, "why")));
         }
         all.put("snapshot-chunk", from(new SnapshotChunk(7, 100, 3, 4096, true, new byte[] {9, 8})));
         all.put("snapshot-progress", from(new SnapshotProgress(3, 4098, false)));
@@ -78,7 +78,7 @@ public class PeerCodecTest {
     }
 
     @Test
-    public void theBytesOfEachMessageStayWhatTheyAre() {
+    public void encodingsMatchGoldenBytes() {
         GoldenBytes golden = new GoldenBytes("/golden/peer-messages.txt");
         StringBuilder file = new StringBuilder();
         all().forEach((name, envelope) -> file.append(name)
@@ -102,11 +102,11 @@ public class PeerCodecTest {
     }
 
     @Test
-    void whateverComesIsDecodedOrRefused() {
+    void arbitraryInputIsDecodedOrRejected() {
         long seed = Long.getLong("fuzz.seed", 42);
         Random random = new Random(seed);
         List<byte[]> valid = all().values().stream().map(PeerCodec::encode).toList();
-        int refused = 0;
+        int rejected = 0;
         for (int i = 0; i < 100_000; i++) {
             byte[] bytes;
             if (i % 4 == 0) {
@@ -125,10 +125,10 @@ public class PeerCodecTest {
                         .as("seed %s, case %s", seed, i)
                         .isEqualTo(decoded.sender());
             } catch (IllegalArgumentException expected) {
-                refused++;
+                rejected++;
             }
         }
-        assertThat(refused).isBetween(10_000, 99_000);
+        assertThat(rejected).isBetween(10_000, 99_000);
     }
 
     @Test
@@ -141,12 +141,12 @@ public class PeerCodecTest {
     }
 
     @Test
-    void anAddressThatNobodyCanAnswerToIsRefusedAtTheDoor() {
+    void invalidAddressIsRejectedOnDecode() {
         for (String address : List.of("", "nowhere", "a:b", ":3001", "host:0", "host:99999")) {
             List<Envelope> bad = List.of(
                     new Envelope(CLUSTER, SENDER, "node01", address, TARGET, new Presence(false)),
                     from(new Hello(address)),
-                    from(new HelloAnswer("node02", address, "", null, false, "", "", "app2:3001")),
+                    from(new HelloResponse("node02", address, "", null, false, "", "", "app2:3001")),
                     from(new Admin(5, Admin.Kind.JOIN, "node04", address, false, 10_000)),
                     from(new InitialConfiguration(configuration(address))));
             for (Envelope e : bad) {
@@ -160,27 +160,27 @@ public class PeerCodecTest {
 
     /** Both appear in log lines. */
     @Test
-    void aNameOfSeveralLinesIsRefusedAndATextForPeopleIsPutOnOne() {
+    void multilineNameIsRejectedAndMultilineTextIsFlattened() {
         for (String name : List.of("node01\nERROR all is lost", "node01\r", "\u0000", "a\u2028b", "\u001b[31m")) {
             List<Envelope> bad = List.of(
                     new Envelope(CLUSTER, SENDER, name, "app1:3001", TARGET, new Presence(false)),
                     new Envelope(CLUSTER, SENDER, "node01", name + ":1", TARGET, new Presence(false)),
-                    from(new HelloAnswer(name, "app2:3001", "", null, false, "", "", "app2:3001")),
+                    from(new HelloResponse(name, "app2:3001", "", null, false, "", "", "app2:3001")),
                     from(new Admin(6, Admin.Kind.REMOVE, name, "", true, 10_000)),
                     from(new InitialConfiguration(configuration(name + ":1"))));
             for (Envelope e : bad) {
                 byte[] bytes = PeerCodec.encode(e);
                 assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
             }
-            byte[] answer = PeerCodec.encode(from(new AdminAnswer(5, AdminAnswer.Outcome.CONFLICT, name)));
-            assertThat(((AdminAnswer) PeerCodec.decode(answer).message()).text())
+            byte[] response = PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Outcome.CONFLICT, name)));
+            assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
                     .matches("[ -~]*");
         }
     }
 
     /** A member would stop at such an entry, again on every start. */
     @Test
-    void whatNobodyCouldReadNeverComesIntoTheLog() {
+    void unreadableInternalEntryIsRejected() {
         byte[] ofAnotherCluster = InternalEntryCodec.encode(new Configuration(SENDER, List.of()));
         for (byte[] payload : List.of(new byte[0], new byte[] {9}, configuration("nowhere"), ofAnotherCluster)) {
             Entry entry = new Entry(1, 1, true, 0, payload);
@@ -192,7 +192,7 @@ public class PeerCodecTest {
     }
 
     @Test
-    void nobodySpeaksInTheNameOfAnother() {
+    void addressesThatDifferFromEnvelopeAreRejected() {
         var heartbeat = new RaftMessage.Heartbeat(7, 3, 12, 1000);
         UUID other = new UUID(7, 7);
         for (var inner : List.of(
@@ -206,18 +206,20 @@ public class PeerCodecTest {
 
     /** A response that quotes them must still be encodable. */
     @Test
-    void aNameWithoutEndIsRefusedAndATextForPeopleIsCut() {
-        String endless = "x".repeat(65_000);
+    void oversizedNameIsRejectedAndOversizedTextIsTruncated() {
+        String oversized = "x".repeat(65_000);
         List<Envelope> bad = List.of(
-                new Envelope(CLUSTER, SENDER, endless, "app1:3001", TARGET, new Presence(false)),
-                new Envelope(CLUSTER, SENDER, "node01", endless + ":1", TARGET, new Presence(false)),
-                from(new HelloAnswer(endless, "app2:3001", "", null, false, "", "", "app2:3001")),
-                from(new Admin(6, Admin.Kind.REMOVE, endless, "", true, 10_000)));
+                new Envelope(CLUSTER, SENDER, oversized, "app1:3001", TARGET, new Presence(false)),
+                new Envelope(CLUSTER, SENDER, "node01", oversized + ":1", TARGET, new Presence(false)),
+                from(new HelloResponse(oversized, "app2:3001", "", null, false, "", "", "app2:3001")),
+                from(new Admin(6, Admin.Kind.REMOVE, oversized, "", true, 10_000)));
         for (Envelope e : bad) {
             byte[] bytes = PeerCodec.encode(e);
             assertThatThrownBy(() -> PeerCodec.decode(bytes)).isInstanceOf(IllegalArgumentException.class);
         }
-        byte[] answer = PeerCodec.encode(from(new AdminAnswer(5, AdminAnswer.Outcome.CONFLICT, endless + endless)));
-        assertThat(((AdminAnswer) PeerCodec.decode(answer).message()).text()).startsWith("xxx");
+        byte[] response =
+                PeerCodec.encode(from(new AdminResponse(5, AdminResponse.Outcome.CONFLICT, oversized + oversized)));
+        assertThat(((AdminResponse) PeerCodec.decode(response).message()).text())
+                .startsWith("xxx");
     }
 }

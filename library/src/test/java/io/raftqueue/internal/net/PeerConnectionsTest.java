@@ -34,12 +34,12 @@ import org.junit.jupiter.api.Timeout;
 class PeerConnectionsTest {
     private static final long MEMBER = 77;
 
-    private final Map<HostPort, Long> starts = new ConcurrentHashMap<>();
+    private final Map<HostPort, Long> processIds = new ConcurrentHashMap<>();
     private final AtomicInteger received = new AtomicInteger();
     private final List<Long> greeted = new CopyOnWriteArrayList<>();
-    private final AtomicInteger refusals = new AtomicInteger();
+    private final AtomicInteger failedThreadStarts = new AtomicInteger();
     private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
-    private volatile int threadsLacking;
+    private volatile int threadStartsToFail;
     private PeerConnections connections;
     private PeerPort.Listener listener;
     private int port;
@@ -48,13 +48,13 @@ class PeerConnectionsTest {
     void open() throws Exception {
         listener = new PeerPort.Listener() {
             @Override
-            public void greeted(HostPort source, long start) {
+            public void onGreeting(HostPort source, long start) {
                 greeted.add(start);
-                starts.put(source, start);
+                processIds.put(source, start);
             }
 
             @Override
-            public void received(HostPort source, byte[] frame, boolean atLeisure) {
+            public void onFrame(HostPort source, byte[] frame, boolean inline) {
                 received.incrementAndGet();
                 if (frame.length > 1) {
                     disk.join();
@@ -63,11 +63,11 @@ class PeerConnectionsTest {
 
             @Override
             public boolean isMember(HostPort source) {
-                return starts.getOrDefault(source, 0L) == MEMBER;
+                return processIds.getOrDefault(source, 0L) == MEMBER;
             }
 
             @Override
-            public void ended(HostPort source) {}
+            public void onClosed(HostPort source) {}
         };
         port = FreePorts.one();
         Consumer<Thread> starter = this::start;
@@ -82,9 +82,9 @@ class PeerConnectionsTest {
     }
 
     private void start(Thread thread) {
-        if (threadsLacking > 0) {
-            threadsLacking--;
-            refusals.incrementAndGet();
+        if (threadStartsToFail > 0) {
+            threadStartsToFail--;
+            failedThreadStarts.incrementAndGet();
             throw new OutOfMemoryError("unable to create native thread");
         }
         thread.start();
@@ -97,10 +97,10 @@ class PeerConnectionsTest {
     }
 
     @Test
-    void aMemberThatDialsAgainIsLetInOnceThereAreThreads() throws IOException {
-        threadsLacking = 1;
+    void reconnectSucceedsOnceThreadsAreAvailable() throws IOException {
+        threadStartsToFail = 1;
         try (Socket refused = dial(1)) {
-            await().until(() -> refusals.get() == 1);
+            await().until(() -> failedThreadStarts.get() == 1);
             try (Socket accepted = dial(2)) {
                 await().until(() -> greeted.equals(List.of(2L)));
                 assertThat(accepted.isConnected()).isTrue();
@@ -111,7 +111,7 @@ class PeerConnectionsTest {
     }
 
     @Test
-    void aConnectionThatIsSilentForAMinuteIsClosed() throws IOException {
+    void connectionIdleForAMinuteIsClosed() throws IOException {
         int other = FreePorts.one();
         var peers = new PeerPort(new InetSocketAddress("localhost", other), null, listener, Thread::start);
         peers.open();
@@ -119,11 +119,11 @@ class PeerConnectionsTest {
             long before = System.nanoTime();
             silent.getOutputStream().write(Frames.greeting(MEMBER));
             await().until(() -> greeted.contains(MEMBER));
-            peers.closeSilent(before + TimeUnit.SECONDS.toNanos(59));
+            peers.closeIdle(before + TimeUnit.SECONDS.toNanos(59));
             silent.getOutputStream().write(frame());
             await().until(() -> received.get() == 1);
 
-            peers.closeSilent(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
+            peers.closeIdle(System.nanoTime() + TimeUnit.SECONDS.toNanos(61));
 
             assertThat(silent.getInputStream().readAllBytes())
                     .as("only keepalives")
@@ -138,7 +138,7 @@ class PeerConnectionsTest {
      * reader blocks when it runs a batch inline, and when the Raft thread applies backpressure.
      */
     @Test
-    void pulsesGoOnWhileTheReaderWaitsForTheDisk() throws IOException {
+    void keepAlivesContinueWhileReaderIsBlocked() throws IOException {
         disk = new CompletableFuture<>();
         try (Socket small = dial(MEMBER);
                 Socket large = dial(MEMBER)) {
@@ -146,7 +146,7 @@ class PeerConnectionsTest {
                 member.setSoTimeout(10_000);
                 assertThat(member.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
                 member.getOutputStream().write(frame(1));
-                member.getOutputStream().write(frame(member == small ? 2 : FrameMemory.FREE + 1));
+                member.getOutputStream().write(frame(member == small ? 2 : FrameMemory.MAX_UNCOUNTED_BYTES + 1));
             }
 
             assertThat(small.getInputStream().read()).isEqualTo(CommandCodec.LEVEL);
@@ -157,7 +157,7 @@ class PeerConnectionsTest {
     }
 
     @Test
-    void aPortThatWasClosedIsFreeAtOnce() throws IOException {
+    void closedPortCanBeReboundImmediately() throws IOException {
         var at = new InetSocketAddress("localhost", FreePorts.one());
         for (int i = 0; i < 100; i++) {
             var peers = new PeerPort(at, null, listener, Thread::start);
@@ -186,10 +186,10 @@ class PeerConnectionsTest {
     }
 
     @Test
-    void whatCannotBeSentForWantOfAThreadIsLostAndNothingElse() throws IOException {
+    void failedThreadStartDropsOnlyThatFrame() throws IOException {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + member.getLocalPort();
-            threadsLacking = 1;
+            threadStartsToFail = 1;
             connections.send(to, null, "lost".getBytes(), false);
             connections.send(to, null, "sent".getBytes(), false);
             try (Socket socket = member.accept()) {
@@ -202,27 +202,27 @@ class PeerConnectionsTest {
 
     /** Heartbeats are sent many times a second, and connections arrive all the time. */
     @Test
-    void aLackOfThreadsFillsNoLog() throws IOException {
-        threadsLacking = Integer.MAX_VALUE;
+    void threadExhaustionDoesNotFloodLog() throws IOException {
+        threadStartsToFail = Integer.MAX_VALUE;
         try (var sending = new LoggedLines(PeerConnections.class);
                 var accepting = new LoggedLines(PeerPort.class)) {
             for (int i = 0; i < 100; i++) {
                 connections.send("localhost:1", null, "lost".getBytes(), false);
             }
-            refusals.set(0);
+            failedThreadStarts.set(0);
             for (int i = 1; i <= 3; i++) {
                 int refused = i;
                 dial(i).close();
-                await().until(() -> refusals.get() == refused);
+                await().until(() -> failedThreadStarts.get() == refused);
             }
-            assertThat(sending.told()).singleElement().asString().contains("nothing can be sent to localhost:1");
-            assertThat(accepting.told()).singleElement().asString().contains("cannot accept a connection");
+            assertThat(sending.drain()).singleElement().asString().contains("nothing can be sent to localhost:1");
+            assertThat(accepting.drain()).singleElement().asString().contains("cannot accept a connection");
         }
     }
 
     /** Otherwise the first message after an idle minute would wait for a reconnect. */
     @Test
-    void aSignOfLifeKeepsTheConnectionForDataOpen() throws IOException {
+    void presenceKeepsBulkConnectionOpen() throws IOException {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
             String to = "localhost:" + member.getLocalPort();
@@ -231,7 +231,7 @@ class PeerConnectionsTest {
                 var dataIn = new DataInputStream(data.getInputStream());
                 Frames.readGreeting(dataIn);
                 assertThat(new String(FramesTest.read(dataIn))).isEqualTo("data");
-                connections.sendSignOfLife(to, null, "up".getBytes());
+                connections.sendPresence(to, null, "up".getBytes());
                 try (Socket other = member.accept()) {
                     var otherIn = new DataInputStream(other.getInputStream());
                     Frames.readGreeting(otherIn);
@@ -244,9 +244,9 @@ class PeerConnectionsTest {
 
     /** Non-members can request responses to any number of addresses. */
     @Test
-    void answersToStrangersLeaveRoomForMembers() throws IOException {
+    void responsesToNonMembersLeaveLinksForMembers() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
-            connections.answerStranger("localhost:" + port, "answer".getBytes());
+            connections.sendToNonMember("localhost:" + port, "answer".getBytes());
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
@@ -259,15 +259,15 @@ class PeerConnectionsTest {
 
     /** A Hello is responded to at whatever address it gives. */
     @Test
-    void addressesThatAreMadeUpKeepNobodyFromAnAnswer() throws IOException {
+    void bogusAddressesDoNotBlockResponses() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
-            connections.answerStranger("localhost:" + port, "answer".getBytes());
+            connections.sendToNonMember("localhost:" + port, "answer".getBytes());
         }
         try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + newcomer.getLocalPort();
             newcomer.setSoTimeout(100);
             await().ignoreExceptions().until(() -> {
-                connections.answerStranger(to, "answer".getBytes());
+                connections.sendToNonMember(to, "answer".getBytes());
                 newcomer.accept().close();
                 return true;
             });
@@ -283,42 +283,42 @@ class PeerConnectionsTest {
 
     /** Non-members can greet, send and reconnect as often as they like. */
     @Test
-    void strangersThatTalkPushNoMemberOut() throws IOException {
-        List<Socket> strangers = new ArrayList<>();
+    void activeNonMembersDoNotEvictMembers() throws IOException {
+        List<Socket> nonMembers = new ArrayList<>();
         try (Socket member = dial(MEMBER)) {
             member.getOutputStream().write(frame(1));
             await().until(() -> received.get() == 1);
             for (int i = 1; i <= 4 * PeerPort.MAX_INBOUND; i++) {
-                Socket stranger = dial(i);
-                strangers.add(stranger);
-                stranger.getOutputStream().write(frame(1));
-                int came = i + 1;
-                await().pollInterval(Duration.ofMillis(1)).until(() -> received.get() == came);
+                Socket nonMember = dial(i);
+                nonMembers.add(nonMember);
+                nonMember.getOutputStream().write(frame(1));
+                int expected = i + 1;
+                await().pollInterval(Duration.ofMillis(1)).until(() -> received.get() == expected);
             }
             member.getOutputStream().write(frame(2));
-            await().until(() -> received.get() == strangers.size() + 2);
+            await().until(() -> received.get() == nonMembers.size() + 2);
         } finally {
-            for (Socket stranger : strangers) {
-                stranger.close();
+            for (Socket nonMember : nonMembers) {
+                nonMember.close();
             }
         }
     }
 
     @Test
     void onlyMembersMaySendLargeFrames() throws IOException {
-        int large = 2 * FrameMemory.MAX_OF_STRANGER;
+        int large = 2 * FrameMemory.MAX_NON_MEMBER_FRAME_BYTES;
         try (Socket member = dial(MEMBER);
-                Socket stranger = dial(1)) {
+                Socket nonMember = dial(1)) {
             member.getOutputStream().write(frame(large));
             await().until(() -> received.get() == 1);
-            stranger.getOutputStream().write(frame(large), 0, large / 2);
-            stranger.setSoTimeout(60_000);
-            assertThat(endsAfterPulses(stranger)).isTrue();
+            nonMember.getOutputStream().write(frame(large), 0, large / 2);
+            nonMember.setSoTimeout(60_000);
+            assertThat(closesAfterKeepAlives(nonMember)).isTrue();
             assertThat(received).hasValue(1);
         }
     }
 
-    private static boolean endsAfterPulses(Socket socket) throws IOException {
+    private static boolean closesAfterKeepAlives(Socket socket) throws IOException {
         try {
             return socket.getInputStream().readAllBytes().length < 100;
         } catch (java.net.SocketException reset) {

@@ -53,7 +53,7 @@ class PeerLinkTest {
         return SocketChannel.open(to);
     }
 
-    private static DataInputStream greeted(Socket socket) throws IOException {
+    private static DataInputStream readGreeting(Socket socket) throws IOException {
         DataInputStream in = new DataInputStream(socket.getInputStream());
         Frames.readGreeting(in);
         return in;
@@ -76,13 +76,13 @@ class PeerLinkTest {
     }
 
     @Test
-    void whatIsSentArrivesInItsOrder() throws IOException {
+    void framesArriveInOrder() throws IOException {
         for (int i = 0; i < 1_000; i++) {
             assertThat(link.send(("m" + i + " ".repeat(i)).getBytes())).isTrue();
         }
         link.send(new byte[2 << 20]);
         try (Socket socket = member.accept()) {
-            DataInputStream in = greeted(socket);
+            DataInputStream in = readGreeting(socket);
             for (int i = 0; i < 1_000; i++) {
                 assertThat(new String(FramesTest.read(in))).isEqualTo("m" + i + " ".repeat(i));
             }
@@ -98,54 +98,54 @@ class PeerLinkTest {
     /** The OS accepts connections for a suspended process. */
     @Test
     @Tag("slow")
-    void aFrozenMemberIsNotSaidToEndConnections() throws IOException {
+    void frozenMemberIsReportedAsSuspended() throws IOException {
         try (Socket frozen = frozen()) {
-            await().until(() -> link.trouble() != null);
-            assertThat(link.trouble()).contains("suspended").doesNotContain("closes", "certificate");
+            await().until(() -> link.connectionProblem() != null);
+            assertThat(link.connectionProblem()).contains("suspended").doesNotContain("closes", "certificate");
             assertThat(frozen.isClosed()).isFalse();
         }
     }
 
     @Test
-    void aMemberThatEndsConnectionsMayWantACertificate() throws IOException {
+    void closedConnectionsSuggestMissingCertificate() throws IOException {
         frozen().close();
-        await().until(() -> String.valueOf(link.trouble()).contains("it may require a certificate"));
+        await().until(() -> String.valueOf(link.connectionProblem()).contains("it may require a certificate"));
     }
 
     @Test
     void aMemberThatNeverReadsCostsNeitherTimeNorMemory() throws IOException {
         try (Socket frozen = frozen()) {
             byte[] message = new byte[100_000];
-            long began = System.nanoTime();
+            long startedAt = System.nanoTime();
             long kept = 0;
             for (int i = 0; i < 2_000; i++) {
                 kept += link.send(message) ? message.length : 0;
             }
-            assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(20));
+            assertThat(Duration.ofNanos(System.nanoTime() - startedAt)).isLessThan(Duration.ofSeconds(20));
             assertThat(kept).as("bytes queued or in the sockets' buffers").isLessThan(2 * PeerLink.MAX_QUEUED);
             assertThat(frozen.isConnected()).isTrue();
         }
     }
 
     @Test
-    void aNameIsResolvedAtEachDialAndAMemberThatComesBackGetsTheNextMessage() throws IOException {
+    void reconnectResolvesHostAgainAndDeliversNextFrame() throws IOException {
         link.send("first".getBytes());
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(greeted(socket)))).isEqualTo("first");
+            assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("first");
         }
         await().until(() -> !link.connected());
         link.send("again".getBytes());
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(greeted(socket)))).isEqualTo("again");
+            assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("again");
         }
         assertThat(dialled.get(0)).isEqualTo(dialled.get(1)).isNotSameAs(dialled.get(1));
     }
 
     /** As after a long partition: TCP holds the bytes, and would retransmit only in a minute. */
     @Test
-    void aConnectionThatIsNotReadAnyMoreIsDialledAnew() throws Exception {
+    void unreadConnectionIsReopened() throws Exception {
         CountDownLatch again = new CountDownLatch(1);
-        try (Socket forgotten = frozen()) {
+        try (Socket stale = frozen()) {
             Thread sends = new Thread(() -> {
                 while (again.getCount() > 0) {
                     link.send(new byte[10]);
@@ -154,8 +154,8 @@ class PeerLinkTest {
             });
             sends.start();
             try (Socket fresh = member.accept()) {
-                assertThat(FramesTest.read(greeted(fresh))).hasSize(10);
-                assertThat(forgotten.isClosed()).isFalse();
+                assertThat(FramesTest.read(readGreeting(fresh))).hasSize(10);
+                assertThat(stale.isClosed()).isFalse();
             } finally {
                 again.countDown();
                 sends.join();
@@ -165,7 +165,7 @@ class PeerLinkTest {
 
     /** Keepalives for earlier data must not mask that the pending write gets none. */
     @Test
-    void aConnectionThatIsNotReadAnyMoreUnderLoadIsDialledAnew() throws Exception {
+    void unreadConnectionIsReopenedUnderLoad() throws Exception {
         CountDownLatch again = new CountDownLatch(1);
         Thread sends = new Thread(() -> {
             while (again.getCount() > 0) {
@@ -173,9 +173,8 @@ class PeerLinkTest {
             }
         });
         sends.start();
-        try (Socket forgotten = member.accept()) {
-            DataInputStream in =
-                    new DataInputStream(new KeepAlive(forgotten.getInputStream(), forgotten.getOutputStream()));
+        try (Socket stale = member.accept()) {
+            DataInputStream in = new DataInputStream(new KeepAlive(stale.getInputStream(), stale.getOutputStream()));
             Frames.readGreeting(in);
             long until = System.nanoTime() + Duration.ofSeconds(1).toNanos();
             while (System.nanoTime() - until < 0) {
@@ -183,8 +182,8 @@ class PeerLinkTest {
             }
             member.setSoTimeout(60_000);
             try (Socket fresh = member.accept()) {
-                assertThat(FramesTest.read(greeted(fresh))).hasSize(1 << 20);
-                assertThat(forgotten.isClosed()).isFalse();
+                assertThat(FramesTest.read(readGreeting(fresh))).hasSize(1 << 20);
+                assertThat(stale.isClosed()).isFalse();
             }
         } finally {
             again.countDown();
@@ -194,9 +193,9 @@ class PeerLinkTest {
 
     /** Starting a thread may fail temporarily. */
     @Test
-    void whatLacksThreadsOnceIsTriedAgain() throws Exception {
+    void connectIsRetriedAfterThreadExhaustion() throws Exception {
         AtomicInteger dials = new AtomicInteger();
-        PeerLink poor = new PeerLink(
+        PeerLink starved = new PeerLink(
                 new HostPort("localhost", member.getLocalPort()),
                 1,
                 (to, timeoutMillis) -> {
@@ -208,33 +207,33 @@ class PeerLinkTest {
                 null,
                 false,
                 closed -> {});
-        poor.start(Thread::start);
+        starved.start(Thread::start);
         try {
-            poor.send("lost".getBytes());
+            starved.send("lost".getBytes());
             await().until(() -> dials.get() == 1);
             await().until(() -> {
-                poor.send("arrives".getBytes());
-                return poor.connected();
+                starved.send("arrives".getBytes());
+                return starved.connected();
             });
             try (Socket socket = member.accept()) {
-                assertThat(new String(FramesTest.read(greeted(socket)))).isEqualTo("arrives");
+                assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("arrives");
             }
         } finally {
-            poor.close();
-            poor.awaitClosed(5_000);
+            starved.close();
+            starved.awaitClosed(5_000);
         }
     }
 
     /** The first release sends a zero. */
     @Test
-    void whoeverAnswersTellsWhichCommandsItReads() throws IOException {
+    void keepAliveReportsFormatLevel() throws IOException {
         assertThat(link.formatLevel()).as("before the first keepalive").isZero();
-        for (int[] saidAndMeant :
-                new int[][] {{CommandCodec.LEVEL, CommandCodec.LEVEL}, {0, CommandCodec.FIRST_LEVEL}}) {
+        for (int[] sentAndExpected :
+                new int[][] {{CommandCodec.LEVEL, CommandCodec.LEVEL}, {0, CommandCodec.LEVEL_1}}) {
             link.send("who are you".getBytes());
             try (Socket socket = member.accept()) {
-                socket.getOutputStream().write(saidAndMeant[0]);
-                await().until(() -> link.formatLevel() == saidAndMeant[1]);
+                socket.getOutputStream().write(sentAndExpected[0]);
+                await().until(() -> link.formatLevel() == sentAndExpected[1]);
             }
             await().until(() -> !link.connected());
         }
@@ -242,7 +241,7 @@ class PeerLinkTest {
 
     @Test
     @Tag("slow")
-    void aConnectionThatIsReadStays() throws Exception {
+    void healthyConnectionStaysOpen() throws Exception {
         long until = System.nanoTime() + Duration.ofSeconds(5).toNanos();
         link.send(new byte[10]);
         try (Socket socket = member.accept()) {

@@ -19,11 +19,11 @@ class SelfConnectionTest {
     private static final int DIALS = 15_000;
 
     @Test
-    void isNotTakenForAMember() throws IOException {
-        var nobody = new InetSocketAddress(InetAddress.getLoopbackAddress(), freeEvenPort());
+    void selfConnectionIsRejected() throws IOException {
+        var unusedAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), freeEvenPort());
         int connected = 0;
         for (int i = 0; i < DIALS; i++) {
-            try (SocketChannel itself = PeerConnections.connect(nobody, 1_000)) {
+            try (SocketChannel itself = PeerConnections.connect(unusedAddress, 1_000)) {
                 connected++;
             } catch (IOException refused) {
                 // expected

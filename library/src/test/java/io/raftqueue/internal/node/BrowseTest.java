@@ -30,29 +30,29 @@ import org.junit.jupiter.api.Test;
 /** Tests browsing concurrently with sends and takes. */
 class BrowseTest {
     private static final int WAITING = 300;
-    private static final int LOOKS = 2_000;
+    private static final int BROWSES = 2_000;
 
-    private final LoneNode lone = new LoneNode();
-    private final RaftQueue<String> queue = lone.queue();
+    private final SingleNodeFixture fixture = new SingleNodeFixture();
+    private final RaftQueue<String> queue = fixture.queue();
     private final AtomicBoolean stop = new AtomicBoolean();
 
     @AfterEach
     void close() {
-        lone.close();
+        fixture.close();
     }
 
     /**
      * Sends and takes in batches in the background. Sends come first, so the depth never drops below its initial value.
      */
-    private CompletableFuture<Void> sendAndTake(int atATime) {
+    private CompletableFuture<Void> sendAndTake(int batchSize) {
         for (int i = 0; i < WAITING; i++) {
             queue.send("m");
         }
         return CompletableFuture.runAsync(
                 () -> {
                     while (!stop.get()) {
-                        queue.sendAll(Collections.nCopies(atATime, "m"));
-                        queue.pollAsync(atATime, Duration.ZERO).join();
+                        queue.sendAll(Collections.nCopies(batchSize, "m"));
+                        queue.pollAsync(batchSize, Duration.ZERO).join();
                     }
                 },
                 task -> new Thread(task, "others").start());
@@ -61,11 +61,11 @@ class BrowseTest {
     /** Takes and returns messages, which moves them in the log, while a slow reader holds the first one. */
     private void moveMessages() {
         queue.pollAsync(5, Duration.ZERO).join().putBack().join();
-        lone.replica.forgetOldBodies();
+        fixture.replica.forgetOldBodies();
     }
 
-    private RaftQueue<String> slowlyRead(Runnable meanwhile) {
-        return lone.node.queue("orders", new PayloadCodec<>() {
+    private RaftQueue<String> slowlyRead(Runnable duringDecode) {
+        return fixture.node.queue("orders", new PayloadCodec<>() {
             @Override
             public EncodedPayload encode(String payload) throws Exception {
                 return PayloadCodec.string().encode(payload);
@@ -74,7 +74,7 @@ class BrowseTest {
             @Override
             public String decode(EncodedMessage message) throws Exception {
                 if (message.id() == 1) {
-                    meanwhile.run();
+                    duringDecode.run();
                 }
                 return PayloadCodec.string().decode(message);
             }
@@ -82,7 +82,7 @@ class BrowseTest {
     }
 
     @Test
-    void whatIsPutBackBesideASlowReaderIsShown() {
+    void slowReaderSeesReturnedMessages() {
         List<String> all = List.of("a", "b", "c", "d", "e");
         queue.sendAll(all);
         assertThat(slowlyRead(this::moveMessages).browse(10))
@@ -98,7 +98,7 @@ class BrowseTest {
     }
 
     @Test
-    void aHeadIsWhatAPollWouldReturn() throws Exception {
+    void peekMatchesPoll() throws Exception {
         BlockingQueue<String> view = queue.asBlockingQueue();
         SendOptions ada = SendOptions.none().group("ada");
         queue.sendAll(List.of("a1", "a2", "a3"), each -> ada);
@@ -108,7 +108,7 @@ class BrowseTest {
         assertThat(view).isEmpty();
         assertThat(queue.poll()).isNull();
         assertThat(queue.size()).isEqualTo(2);
-        assertThat(lone.node.queueStats("orders").blocked()).isEqualTo(2);
+        assertThat(fixture.node.queueStats("orders").blocked()).isEqualTo(2);
         queue.send("bob's");
         assertThat(queue.peek()).extracting(Message::payload).isEqualTo("bob's");
         assertThat(view).containsExactly("bob's");
@@ -124,14 +124,14 @@ class BrowseTest {
     private record Order(int id) {}
 
     @Test
-    void whatCannotBeDecodedHidesNothingElse() {
-        RaftQueue<Order> orders = lone.node.queue("orders", Order.class);
+    void browseSkipsUndecodableMessages() {
+        RaftQueue<Order> orders = fixture.node.queue("orders", Order.class);
         orders.send(new Order(1));
         queue.send("no order");
         orders.send(new Order(3));
         try (LoggedLines lines = new LoggedLines(ReplicatedQueue.class)) {
             assertThat(orders.browse(10)).extracting(Message::id).containsExactly(1L, 3L);
-            assertThat(lines.told()).singleElement().asString().contains("skipped 1 of 3", "message 2");
+            assertThat(lines.drain()).singleElement().asString().contains("skipped 1 of 3", "message 2");
         }
         orders.configure(settings -> settings.maxDeliveries(1));
         try (Worker worker = orders.subscribe(3, delivery -> {
@@ -152,7 +152,7 @@ class BrowseTest {
     /** Otherwise "while (!queue.isEmpty()) queue.drainTo(...)" would end too early. */
     @Test
     void aQueueIsNotEmptyWhileADrainPutsMessagesBack() {
-        RaftQueue<Order> orders = lone.node.queue("orders", Order.class);
+        RaftQueue<Order> orders = fixture.node.queue("orders", Order.class);
         BlockingQueue<Order> view = orders.asBlockingQueue();
         for (int round = 0; round < 100; round++) {
             orders.send(new Order(1));
@@ -169,7 +169,7 @@ class BrowseTest {
     @Test
     void aQueueThatIsNeverEmptyAlwaysHasAHead() {
         CompletableFuture<Void> others = sendAndTake(1);
-        for (int i = 0; i < LOOKS; i++) {
+        for (int i = 0; i < BROWSES; i++) {
             assertThat(queue.peek()).as("look %d", i).isNotNull();
         }
         stop.set(true);
@@ -177,9 +177,9 @@ class BrowseTest {
     }
 
     @Test
-    void aLookAtManyShowsOneMoment() {
+    void browseIsAConsistentSnapshot() {
         CompletableFuture<Void> others = sendAndTake(WAITING); // more than one page
-        for (int i = 0; i < LOOKS / 10; i++) {
+        for (int i = 0; i < BROWSES / 10; i++) {
             List<Long> ids = queue.browse(WAITING).stream().map(Message::id).toList();
             assertThat(ids).as("look %d", i).hasSize(WAITING);
             assertThat(ids.get(WAITING - 1) - ids.get(0))

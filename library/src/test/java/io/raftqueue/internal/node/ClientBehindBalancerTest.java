@@ -30,15 +30,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests a client whose only address is a proxy that generates responses, drops them, or chooses the node. */
 @Timeout(60)
 class ClientBehindBalancerTest {
-    private static final Duration SOON = Duration.ofMillis(300);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     /** The end of the headers, the version, and the type of a request that waits for messages. */
     private static final String AWAIT = "\r\n\r\n\1\6";
 
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =
-            HttpAdapter.builder(lone.node).address("localhost:0").start();
-    private final Balancer balancer = new Balancer(this::pass);
+            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final Balancer balancer = new Balancer(this::forward);
     private final RaftQueueClient client =
             RaftQueueClient.builder().to(balancer.address()).open();
     private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
@@ -51,27 +51,27 @@ class ClientBehindBalancerTest {
         client.close();
         balancer.close();
         http.close();
-        lone.close();
+        fixture.close();
     }
 
-    private byte[] pass(int connection, byte[] request) throws IOException {
-        return Balancer.pass(http.address(), request);
+    private byte[] forward(int connection, byte[] request) throws IOException {
+        return Balancer.forward(http.address(), request);
     }
 
     private List<String> stored() {
-        return lone.queue().browse(1_000).stream().map(Message::payload).toList();
+        return fixture.queue().browse(1_000).stream().map(Message::payload).toList();
     }
 
     /** Envoy responds like this when its connection to the node closes before the response. */
     @Test
-    void a503OfAProxyLeavesOpenWhatWasApplied() {
+    void proxy503IsOutcomeUnknown() {
         balancer.rule = (connection, request) -> {
-            byte[] unused = pass(connection, request);
-            return Balancer.own(503);
+            byte[] unused = forward(connection, request);
+            return Balancer.proxyResponse(503);
         };
         CompletableFuture<Long> first = queue.withTimeout(Duration.ofSeconds(1)).sendAsync("a");
         await().until(first::isDone);
-        balancer.rule = this::pass;
+        balancer.rule = this::forward;
         queue.send("b");
 
         assertThat(stored()).containsExactly("a", "b");
@@ -79,11 +79,11 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    void aRefusalOfTheSecondTrySaysNothingAboutTheFirst() {
+    void rejectedRetryLeavesOutcomeUnknown() {
         balancer.rule = (connection, request) -> {
-            byte[] answer = pass(connection, request);
-            lone.replica.full(true);
-            return requests.incrementAndGet() == 1 ? Balancer.own(502) : answer;
+            byte[] response = forward(connection, request);
+            fixture.replica.full(true);
+            return requests.incrementAndGet() == 1 ? Balancer.proxyResponse(502) : response;
         };
 
         assertThatThrownBy(() -> queue.send("a"))
@@ -95,19 +95,19 @@ class ClientBehindBalancerTest {
     /** A load balancer retried the request on a second, leaderless node after the first node had applied it. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aWrongRefusalLosesNoLaterMessage(boolean firstCallerLeaves) {
+    void falseRejectionLosesNoLaterMessage(boolean firstCallerLeaves) {
         var first = new CompletableFuture<CompletableFuture<Long>>();
-        try (var cutOff = new LoneNode();
-                HttpAdapter its =
+        try (var cutOff = new SingleNodeFixture();
+                HttpAdapter cutOffHttp =
                         HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
             cutOff.replica.leaderless(true);
             balancer.rule = (connection, request) -> {
-                byte[] unused = pass(connection, request);
-                balancer.rule = this::pass;
+                byte[] unused = forward(connection, request);
+                balancer.rule = this::forward;
                 if (firstCallerLeaves) {
                     await().until(first.join()::isDone);
                 }
-                return Balancer.pass(its.address(), request);
+                return Balancer.forward(cutOffHttp.address(), request);
             };
             first.complete((firstCallerLeaves ? queue.withTimeout(Duration.ofSeconds(1)) : queue).sendAsync("a"));
             await().until(() -> !stored().isEmpty());
@@ -121,30 +121,30 @@ class ClientBehindBalancerTest {
      * again.
      */
     @Test
-    void aPlaceThatACallerLeftIsNotGivenToAnother() {
+    void abandonedPositionIsNotReused() {
         var second = new CompletableFuture<CompletableFuture<Long>>();
         var third = new CompletableFuture<CompletableFuture<Long>>();
-        var begun = new CompletableFuture<Void>();
+        var started = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
             switch (requests.incrementAndGet()) {
                 case 1 -> {
-                    begun.complete(null);
+                    started.complete(null);
                     var unused = second.join(); // so that both go into the next request
-                    return pass(connection, request);
+                    return forward(connection, request);
                 }
                 case 2 -> {
-                    byte[] unused = pass(connection, request);
+                    byte[] unused = forward(connection, request);
                     await().until(second.join()::isDone);
                 }
                 case 3 -> third.complete(queue.sendAsync("c"));
                 default -> {
-                    return pass(connection, request);
+                    return forward(connection, request);
                 }
             }
-            return Balancer.own(429);
+            return Balancer.proxyResponse(429);
         };
         var unused = queue.sendAsync("before");
-        begun.join();
+        started.join();
         var unusedToo = queue.sendAsync("a");
         second.complete(queue.withTimeout(Duration.ofMillis(600)).sendAsync("b"));
         third.join().join();
@@ -154,12 +154,12 @@ class ClientBehindBalancerTest {
 
     /** The cluster creates a session on its first request, and rejects a session that starts with the second. */
     @Test
-    void aClientWhoseFirstRequestWasRefusedRepeatsItsSecond() {
-        balancer.rule = (connection, request) -> Balancer.own(401);
+    void secondRequestIsRetriedAfterFirstWasRejected() {
+        balancer.rule = (connection, request) -> Balancer.proxyResponse(401);
         assertThatThrownBy(() -> queue.send("refused")).isInstanceOf(NotAllowedException.class);
         balancer.rule = (connection, request) -> {
-            byte[] answer = pass(connection, request);
-            return requests.incrementAndGet() == 1 ? Balancer.own(502) : answer;
+            byte[] response = forward(connection, request);
+            return requests.incrementAndGet() == 1 ? Balancer.proxyResponse(502) : response;
         };
         queue.send("a");
 
@@ -168,14 +168,14 @@ class ClientBehindBalancerTest {
 
     private void limitRequestsTo(int bytes, Balancer.Rule others) {
         balancer.rule = (connection, request) ->
-                request.length > bytes ? Balancer.own(413) : others.answer(connection, request);
+                request.length > bytes ? Balancer.proxyResponse(413) : others.respond(connection, request);
     }
 
     @Test
-    void aRequestInDoubtThatNeverPassesHoldsUpNoOther() {
+    void undeliverableRetryDoesNotBlockOtherRequests() {
         balancer.rule = (connection, request) -> {
-            limitRequestsTo(900, this::pass);
-            return Balancer.own(502);
+            limitRequestsTo(900, this::forward);
+            return Balancer.proxyResponse(502);
         };
         CompletableFuture<Long> large = queue.sendAsync("l".repeat(1_000));
         await().until(large::isDone);
@@ -186,11 +186,11 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    void messagesThatAreTooLargeOnlyTogetherTravelApart() {
+    void oversizedRequestIsSplit() {
         var allWait = new CompletableFuture<Void>();
         limitRequestsTo(900, (connection, request) -> {
             allWait.join();
-            return pass(connection, request);
+            return forward(connection, request);
         });
         List<String> small =
                 IntStream.range(0, 40).mapToObj(i -> "m".repeat(100) + i).toList();
@@ -207,23 +207,26 @@ class ClientBehindBalancerTest {
 
     /** A Kubernetes service picks a node per connection, and keeps connections open when that node becomes unready. */
     @Test
-    void aConnectionToANodeWithoutLeaderIsLeft() {
-        try (var cutOff = new LoneNode();
-                HttpAdapter its =
+    void connectionToLeaderlessNodeIsDropped() {
+        try (var cutOff = new SingleNodeFixture();
+                HttpAdapter cutOffHttp =
                         HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
             cutOff.replica.leaderless(true);
-            balancer.rule = (connection, request) -> Balancer.pass((connection == 0 ? its : http).address(), request);
+            balancer.rule =
+                    (connection, request) -> Balancer.forward((connection == 0 ? cutOffHttp : http).address(), request);
             queue.send("a");
         }
         assertThat(stored()).containsExactly("a");
     }
 
     @Test
-    void aListOfQueuesEndsAtItsDeadlineAndNotWithItsRequest() {
-        balancer.rule = (connection, request) -> Balancer.SILENCE;
-        try (RaftQueueClient hasty =
-                RaftQueueClient.builder().to(balancer.address()).timeout(SOON).open()) {
-            assertThatThrownBy(hasty::queues)
+    void listingQueuesFailsAtTheCallDeadline() {
+        balancer.rule = (connection, request) -> Balancer.NO_RESPONSE;
+        try (RaftQueueClient shortTimeout = RaftQueueClient.builder()
+                .to(balancer.address())
+                .timeout(SHORT_TIMEOUT)
+                .open()) {
+            assertThatThrownBy(shortTimeout::queues)
                     .isInstanceOf(NoLeaderException.class)
                     .hasMessageNotContaining("no response in time");
         }
@@ -231,13 +234,13 @@ class ClientBehindBalancerTest {
 
     /** Services are often stopped by an interrupt. */
     @Test
-    void aThreadThatWasInterruptedFinishesWhatWasSentWhenItCloses() {
+    void interruptedCloseCompletesPendingSends() {
         Thread closer = Thread.currentThread();
         var closes = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
             closes.join();
             await().until(() -> closer.getState() != Thread.State.RUNNABLE);
-            return pass(connection, request);
+            return forward(connection, request);
         };
         List<CompletableFuture<Long>> sent = List.of(queue.sendAsync("a"), queue.sendAsync("b"));
         closes.complete(null);
@@ -250,12 +253,12 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    void whoeverHearsThatMessagesAreBackMayCallTheQueue() {
+    void putBackCallbackMayCallTheQueue() {
         queue.send("a");
         var taken = queue.pollAsync(1, Duration.ZERO).join();
-        lone.replica.hold();
+        fixture.replica.hold();
         CompletableFuture<Long> next = taken.putBack().thenApply(back -> queue.send("b"));
-        lone.replica.release();
+        fixture.replica.release();
 
         await().until(next::isDone); // avoids join(), which may run the callback on this thread
         assertThat(next).isCompletedWithValue(2L);
@@ -263,19 +266,20 @@ class ClientBehindBalancerTest {
 
     @Test
     @Tag("campaign")
-    void whoeverWaitsAtASilentNodeGetsItsMessageFromAnother() {
+    void waiterFailsOverFromUnresponsiveNode() {
         balancer.rule = (connection, request) -> {
             if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {
                 requests.incrementAndGet();
-                return Balancer.SILENCE;
+                return Balancer.NO_RESPONSE;
             }
-            return pass(connection, request);
+            return forward(connection, request);
         };
         assertThat(queue.size()).isZero();
         CompletableFuture<String> message = queue.pollAsync(Duration.ofHours(1));
         await().until(() -> requests.get() > 0);
-        await().during(SOON).until(() -> !message.isDone()); // the check at the start of the wait found nothing
-        lone.queue().send("a");
+        await().during(SHORT_TIMEOUT)
+                .until(() -> !message.isDone()); // the check at the start of the wait found nothing
+        fixture.queue().send("a");
 
         assertThat(message).succeedsWithin(Duration.ofSeconds(20)).isEqualTo("a");
     }

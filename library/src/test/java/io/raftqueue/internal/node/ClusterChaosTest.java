@@ -37,48 +37,48 @@ class ClusterChaosTest {
 
     private final FifoChecker checker = new FifoChecker();
     private final AtomicLong values = new AtomicLong();
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean stopped = new AtomicBoolean();
     private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong inDoubt = new AtomicLong();
+    private final AtomicLong unknownOutcomes = new AtomicLong();
 
     @Test
-    void whileNodesCrashAndComeBackAQueueStaysAQueue() throws Exception {
+    void queueStaysFifoAcrossCrashes() throws Exception {
         clientsWorkWhile(ClusterFixture::kill);
     }
 
     @Test
-    void whileNodesAreStoppedInGoodOrderNoCallIsLeftInDoubt() throws Exception {
+    void gracefulShutdownLeavesNoOutcomeUnknown() throws Exception {
         clientsWorkWhile(ClusterFixture::stop);
-        assertThat(inDoubt).hasValue(0);
+        assertThat(unknownOutcomes).hasValue(0);
     }
 
-    private void clientsWorkWhile(BiConsumer<ClusterFixture, Integer> downing) throws Exception {
+    private void clientsWorkWhile(BiConsumer<ClusterFixture, Integer> stopNode) throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             ExecutorService clients = Executors.newCachedThreadPool();
             List<Future<?>> running = new ArrayList<>();
             for (int node = 1; node <= 3; node++) {
-                int mine = node;
-                running.add(clients.submit(() -> sendOn(cluster, mine)));
-                running.add(clients.submit(() -> takeOn(cluster, mine)));
+                int nodeNumber = node;
+                running.add(clients.submit(() -> sendOn(cluster, nodeNumber)));
+                running.add(clients.submit(() -> takeOn(cluster, nodeNumber)));
             }
             var random = new Random(4);
             for (int round = 0; round < ROUNDS; round++) {
                 int leader = cluster.awaitLeader();
                 long before = acknowledged.get();
                 int victim = round % 2 == 0 ? leader : 1 + random.nextInt(3);
-                downing.accept(cluster, victim);
+                stopNode.accept(cluster, victim);
                 cluster.awaitLeader();
                 awaitProgress(before + 200);
                 cluster.start(victim);
                 awaitProgress(before + 400);
             }
-            over.set(true);
+            stopped.set(true);
             for (Future<?> client : running) {
                 client.get(60, TimeUnit.SECONDS);
             }
             clients.shutdown();
             drain(cluster.queue(cluster.awaitLeader()));
-            assertThat(checker.verdicts()).isEmpty();
+            assertThat(checker.violations()).isEmpty();
             assertThat(acknowledged.get()).isGreaterThan(400L * ROUNDS);
         }
     }
@@ -88,10 +88,10 @@ class ClusterChaosTest {
     }
 
     private void sendOn(ClusterFixture cluster, int node) {
-        while (!over.get()) {
+        while (!stopped.get()) {
             RaftQueue<String> queue = cluster.awaitQueue(node);
             try {
-                while (!over.get()) {
+                while (!stopped.get()) {
                     send(queue);
                     LockSupport.parkNanos(500_000);
                 }
@@ -112,7 +112,7 @@ class ClusterChaosTest {
             acknowledged.incrementAndGet();
         } catch (RaftQueueException e) {
             if (e.retry() == Retry.MAY_HAVE_BEEN_APPLIED) {
-                inDoubt.incrementAndGet();
+                unknownOutcomes.incrementAndGet();
                 synchronized (checker) {
                     checker.maybeSent(value, start);
                 }
@@ -125,10 +125,10 @@ class ClusterChaosTest {
 
     private void takeOn(ClusterFixture cluster, int node) {
         var random = new Random(node);
-        while (!over.get()) {
+        while (!stopped.get()) {
             RaftQueue<String> queue = cluster.awaitQueue(node);
             try {
-                while (!over.get()) {
+                while (!stopped.get()) {
                     take(queue, Duration.ofMillis(random.nextInt(3) * 20L));
                 }
             } catch (ClosedException killed) {
@@ -151,7 +151,7 @@ class ClusterChaosTest {
             }
         } catch (RaftQueueException e) {
             if (e.retry() != Retry.NOT_APPLIED) {
-                inDoubt.incrementAndGet();
+                unknownOutcomes.incrementAndGet();
                 synchronized (checker) {
                     checker.maybeTaken();
                 }

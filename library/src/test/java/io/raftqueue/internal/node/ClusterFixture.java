@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
  * from 1 and named node01, node02 and so on.
  */
 public final class ClusterFixture implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final List<Integer> ports;
@@ -78,22 +78,22 @@ public final class ClusterFixture implements AutoCloseable {
     }
 
     /** Starts or restarts a node with the startup mode that {@code configure} sets. */
-    public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> begin) {
+    public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> configure) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
-        RaftNode started = begin.apply(builder).start();
+        RaftNode started = configure.apply(builder).start();
         running.put(node, started);
         return started;
     }
 
     /** Starts a node whose startup mode requires an explicit Raft address. */
-    public RaftNode startAt(int node, UnaryOperator<RaftNodeBuilder> begin) {
-        return start(node, builder -> begin.apply(builder.raftAddress(raftAddress(node))));
+    public RaftNode startAt(int node, UnaryOperator<RaftNodeBuilder> configure) {
+        return start(node, builder -> configure.apply(builder.raftAddress(raftAddress(node))));
     }
 
     /** Bootstraps a cluster on the first node and waits until it is ready. */
     public RaftNode bootstrap() throws InterruptedException {
         RaftNode first = startAt(1, builder -> builder.bootstrap());
-        first.awaitReady(PATIENCE);
+        first.awaitReady(TIMEOUT);
         return first;
     }
 
@@ -103,7 +103,7 @@ public final class ClusterFixture implements AutoCloseable {
     }
 
     public static void awaitVoters(RaftNode node, int count) {
-        await().atMost(PATIENCE).until(() -> voters(node) == count);
+        await().atMost(TIMEOUT).until(() -> voters(node) == count);
     }
 
     public RaftNode node(int node) {
@@ -121,7 +121,7 @@ public final class ClusterFixture implements AutoCloseable {
 
     /** As {@link #queue}, once that node is running. */
     public RaftQueue<String> awaitQueue(int node) {
-        return await().atMost(PATIENCE)
+        return await().atMost(TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> running.get(node), Objects::nonNull)
                 .queue("orders", PayloadCodec.string());
@@ -143,7 +143,7 @@ public final class ClusterFixture implements AutoCloseable {
 
     /** Waits for a leader that a majority of the running nodes recognize, and returns its number. */
     public int awaitLeader() {
-        return await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(this::leader, leader -> leader > 0);
+        return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(this::leader, leader -> leader > 0);
     }
 
     /** Returns the number of a running follower. */

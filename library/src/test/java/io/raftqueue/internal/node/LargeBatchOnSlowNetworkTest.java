@@ -32,7 +32,7 @@ class LargeBatchOnSlowNetworkTest {
     }
 
     @Test
-    void deposesNobodyAndIsStored() throws Exception {
+    void isStoredWithoutAnElection() throws Exception {
         List<Integer> outside = FreePorts.of(3);
         List<Integer> inside = FreePorts.of(3);
         String[] members = new String[3];
@@ -40,7 +40,7 @@ class LargeBatchOnSlowNetworkTest {
         try (var network = new ThrottledNetwork(BYTES_PER_SECOND)) {
             for (int i = 0; i < 3; i++) {
                 members[i] = "node0" + (i + 1) + "=localhost:" + outside.get(i);
-                network.pass(outside.get(i), inside.get(i));
+                network.forward(outside.get(i), inside.get(i));
             }
             for (int i = 0; i < 3; i++) {
                 nodes.add(RaftNode.builder()

@@ -24,7 +24,7 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.node.LoneNode.Way;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -46,27 +46,27 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A worker leases a message for a limited time. Unless it acks the message, the message is redelivered. */
 @Timeout(180)
 @ParameterizedClass
-@EnumSource(Way.class)
+@EnumSource(AccessMode.class)
 class LeasesTest {
     private static final Duration LONG = Duration.ofHours(1);
 
-    private final Way way;
-    private final LoneNode lone;
+    private final AccessMode mode;
+    private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
-    LeasesTest(Way way) {
-        this.way = way;
-        lone = new LoneNode(way, 10_000, 1_000);
-        queue = lone.queue();
+    LeasesTest(AccessMode mode) {
+        this.mode = mode;
+        fixture = new SingleNodeFixture(mode, 10_000, 1_000);
+        queue = fixture.queue();
     }
 
     @AfterEach
     void close() {
-        lone.close();
+        fixture.close();
     }
 
     @Test
-    void whatIsAcknowledgedIsGone() throws Exception {
+    void ackRemovesTheMessage() throws Exception {
         queue.sendAll(List.of("first", "second"));
         try (Delivery<String> delivery = queue.lease()) {
             assertThat(delivery.payload()).isEqualTo("first");
@@ -77,19 +77,19 @@ class LeasesTest {
             delivery.ack();
             delivery.ack(); // idempotent, because the response may have been lost
         }
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         assertThat(queue.poll()).isNull();
-        assertThat(lone.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
     }
 
     @Test
-    void aDeadWorkersMessageComesAgainToWhoWaits() throws Exception {
+    void expiredLeaseIsRedelivered() throws Exception {
         queue.send("patience");
         Delivery<String> dead = queue.lease();
         CompletableFuture<Deliveries<String>> next = queue.leaseAsync(1, LONG);
-        lone.replica.passTime(Duration.ofSeconds(29));
+        fixture.replica.advanceTime(Duration.ofSeconds(29));
         assertThat(next).isNotDone();
-        lone.replica.passTime(Duration.ofSeconds(2));
+        fixture.replica.advanceTime(Duration.ofSeconds(2));
         Delivery<String> again = next.get(60, TimeUnit.SECONDS).all().get(0);
         assertThat(again.deliveryCount()).isEqualTo(2);
         assertThatThrownBy(dead::ack)
@@ -99,13 +99,13 @@ class LeasesTest {
     }
 
     @Test
-    void closingWithoutAnAckIsAFailureThatComesAgainLater() throws Exception {
+    void closeWithoutAckIsANack() throws Exception {
         queue.send("a");
         try (Delivery<String> delivery = queue.lease()) {
             assertThat(delivery.payload()).isEqualTo("a");
         }
         assertThat(queue.lease(Duration.ZERO)).isNull();
-        lone.replica.passTime(Duration.ofSeconds(1));
+        fixture.replica.advanceTime(Duration.ofSeconds(1));
         assertThat(queue.lease(Duration.ZERO)).isNotNull();
     }
 
@@ -116,7 +116,7 @@ class LeasesTest {
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(many, ""));
         while (queue.deadLetters().size() < many) {
-            lone.replica.passTime(Duration.ofSeconds(2));
+            fixture.replica.advanceTime(Duration.ofSeconds(2));
         }
         queue.configure(settings -> settings.timeToLive(Duration.ZERO));
         assertThat(queue.deadLetters().requeueFirst(12_000)).isEqualTo(12_000);
@@ -128,48 +128,48 @@ class LeasesTest {
     /** After a partial change, the error must not claim that nothing changed. */
     @Test
     @Tag("slow")
-    void whoChangedOnlySomeDeadLettersIsToldHowMany() {
+    void partialDeadLetterChangeReportsItsCount() {
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(21_000, ""));
         while (queue.deadLetters().size() < 21_000) {
-            lone.replica.passTime(Duration.ofSeconds(2));
+            fixture.replica.advanceTime(Duration.ofSeconds(2));
         }
         queue.configure(settings -> settings.timeToLive(Duration.ZERO));
-        assertBrokenOff(
+        assertFailsPartway(
                 () -> queue.deadLetters().requeueFirst(21_000), "10000 dead letters of queue orders were requeued");
-        assertBrokenOff(() -> queue.deadLetters().purge(), "10000 dead letters of queue orders were deleted");
+        assertFailsPartway(() -> queue.deadLetters().purge(), "10000 dead letters of queue orders were deleted");
         assertThat(queue.deadLetters().size()).isEqualTo(1_000);
     }
 
     /** Asserts that the call fails when the leader is lost after its first command. */
-    private void assertBrokenOff(ThrowingCallable call, String why) {
-        lone.replica.holdAnswers();
+    private void assertFailsPartway(ThrowingCallable call, String expectedPrefix) {
+        fixture.replica.holdResponses();
         var result = CompletableFuture.supplyAsync(() -> catchThrowable(call));
-        await().until(() -> lone.replica.heldAnswers() == 1);
-        lone.replica.leaderless(true);
-        lone.replica.releaseAnswers();
+        await().until(() -> fixture.replica.heldResponses() == 1);
+        fixture.replica.leaderless(true);
+        fixture.replica.releaseResponses();
         assertThat(result.join())
                 .isInstanceOf(OutcomeUnknownException.class)
-                .hasMessageStartingWith(why)
+                .hasMessageStartingWith(expectedPrefix)
                 .hasMessageContaining("no leader");
-        lone.replica.leaderless(false);
+        fixture.replica.leaderless(false);
     }
 
     @Test
-    void whatFailsWaitsLongerEachTimeThroughEveryDoor() throws Exception {
+    void everyKindOfNackBacksOff() throws Exception {
         Duration first = Duration.ofMinutes(10);
-        Duration longest = Duration.ofMinutes(15);
-        queue.configure(settings -> settings.retryDelay(first).maxRetryDelay(longest));
-        List<Consumer<Delivery<String>>> doors = List.of(
+        Duration max = Duration.ofMinutes(15);
+        queue.configure(settings -> settings.retryDelay(first).maxRetryDelay(max));
+        List<Consumer<Delivery<String>>> nacks = List.of(
                 Delivery::nack,
                 delivery -> delivery.nack("no such customer"),
                 Delivery::close,
                 delivery -> queue.settleAsync(List.of(delivery.receipt()), Settlement.nack(null))
                         .join());
-        for (Consumer<Delivery<String>> door : doors) {
+        for (Consumer<Delivery<String>> nack : nacks) {
             queue.send("a");
-            for (Duration wait : List.of(first, longest, longest)) {
-                door.accept(queue.lease());
+            for (Duration wait : List.of(first, max, max)) {
+                nack.accept(queue.lease());
                 assertWaits(wait);
             }
             assertThat(queue.poll()).isEqualTo("a");
@@ -180,23 +180,23 @@ class LeasesTest {
         try (Worker worker = queue.subscribe(1, delivery -> {
             throw new IllegalStateException("no such customer");
         })) {
-            await().until(() -> lone.node.queueStats("orders").delayed() == 1);
-            assertWaits(longest);
+            await().until(() -> fixture.node.queueStats("orders").delayed() == 1);
+            assertWaits(max);
             assertThat(worker.running()).isLessThanOrEqualTo(1);
         }
     }
 
     /** Asserts that the retry delay is between 75% and 100% of {@code max}, then advances time by {@code max}. */
-    private void assertWaits(Duration longest) {
+    private void assertWaits(Duration max) {
         MessageStatus<String> waiting =
                 queue.inspect(Set.of(MessageState.DELAYED), 0, 1).get(0);
         assertThat(Duration.between(Instant.now(), waiting.until()))
-                .isBetween(longest.multipliedBy(3).dividedBy(4).minusSeconds(60), longest);
-        lone.replica.passTime(longest);
+                .isBetween(max.multipliedBy(3).dividedBy(4).minusSeconds(60), max);
+        fixture.replica.advanceTime(max);
     }
 
     @Test
-    void anOperatorSeesWhoHoldsWhatAndWhyAMessageIsDead() throws Exception {
+    void inspectShowsLeaseHolderAndDeadLetterReason() throws Exception {
         queue.configure(settings -> settings.maxDeliveries(1));
         queue.sendAll(List.of("poison", "held", "ready"));
         queue.lease().nack("no such customer");
@@ -207,7 +207,7 @@ class LeasesTest {
                 .containsExactly(MessageState.DEAD, MessageState.LEASED, MessageState.READY);
         assertThat(all.get(0).error()).isEqualTo("no such customer");
         assertThat(all).extracting(MessageStatus::reason).containsExactly(MessageStatus.Reason.FAILED, null, null);
-        assertThat(all.get(1).heldBy()).isEqualTo(lone.node.id());
+        assertThat(all.get(1).heldBy()).isEqualTo(fixture.node.id());
         assertThat(all.get(1).until()).isNotNull();
         assertThat(queue.deadLetters().size()).isEqualTo(1);
         assertThat(queue.deadLetters().requeue(2)).isFalse();
@@ -215,19 +215,19 @@ class LeasesTest {
         assertThat(queue.poll()).isEqualTo("poison");
         assertThat(queue.delete(2)).as("a leased message cannot be deleted").isFalse();
 
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         queue.send("time passes with it");
         assertThat(queue.deadLetters().browse(1).get(0).error()).contains("lease expired");
     }
 
     @Test
-    void whatExpiredAfterAFailureIsNotSaidToHaveFailedTooOften() throws Exception {
+    void expiryAfterNackHasReasonExpired() throws Exception {
         queue.configure(settings -> settings.keepExpired(true));
         queue.send("a", SendOptions.none().timeToLive(Duration.ofMinutes(1)));
         queue.send("b");
         queue.lease().nack("no such customer");
         queue.lease().reject("no such product");
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         assertThat(queue.deadLetters().browse(9))
                 .extracting(MessageStatus::reason, MessageStatus::error)
                 .containsExactly(
@@ -236,29 +236,29 @@ class LeasesTest {
     }
 
     @Test
-    void aFutureOfOneMessageHasItOrNothing() throws Exception {
+    void leaseAsyncReturnsOneMessageOrNull() throws Exception {
         assertThat(queue.leaseAsync(Duration.ZERO).join()).isNull();
         CompletableFuture<Delivery<String>> next = queue.leaseAsync(LONG);
         queue.send("a");
         next.get(60, TimeUnit.SECONDS).ack();
-        assertThat(lone.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
     }
 
     @Test
-    void aReceiptSettlesFromAnywhereAndCannotBeMadeUp() throws Exception {
+    void receiptSettlesAndCannotBeForged() throws Exception {
         queue.sendAll(List.of("a", "b", "c"));
         Deliveries<String> leased = queue.lease(3, Duration.ZERO);
         List<String> receipts = leased.all().stream().map(Delivery::receipt).toList();
         leased.all().get(1).ack();
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         Delivery<String> again = queue.lease();
         assertThat(again.payload()).isEqualTo("a");
 
         assertThat(queue.settleAsync(receipts, Settlement.ack()).join()).containsExactly(receipts.get(0));
 
         char last = receipts.get(2).charAt(44);
-        String madeUp = receipts.get(2).substring(0, 44) + (last == 'x' ? 'y' : 'x');
-        assertThatThrownBy(() -> queue.settleAsync(List.of(madeUp), Settlement.ack()))
+        String forged = receipts.get(2).substring(0, 44) + (last == 'x' ? 'y' : 'x');
+        assertThatThrownBy(() -> queue.settleAsync(List.of(forged), Settlement.ack()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("is not a receipt of this cluster");
         assertThatThrownBy(() -> queue.settleAsync(List.of("x y"), Settlement.ack()))
@@ -266,23 +266,23 @@ class LeasesTest {
     }
 
     @Test
-    void aMemberThatHasJustStartedTakesTheReceiptsOfOthers() throws Exception {
-        way.needsMember("tests member startup");
+    void restartedMemberAcceptsExistingReceipts() throws Exception {
+        mode.assumeMember("tests member startup");
         queue.sendAll(List.of("a", "b"));
         List<String> receipts = queue.lease(2, Duration.ZERO).all().stream()
                 .map(Delivery::receipt)
                 .toList();
 
-        lone.replica.startsAgain();
+        fixture.replica.simulateRestart();
         assertThat(queue.settleAsync(receipts.subList(0, 1), Settlement.ack()).join())
                 .isEmpty();
-        lone.replica.startsAgain();
+        fixture.replica.simulateRestart();
         assertThat(queue.ackAsync(receipts.get(1), sends -> sends.send(queue, "c"))
                         .join())
                 .hasSize(1);
-        assertThat(lone.node.queueStats("orders").acked()).isEqualTo(2);
+        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(2);
 
-        lone.replica.startsAgain();
+        fixture.replica.simulateRestart();
         assertThat(queue.settleAsync(List.of("made-up"), Settlement.ack()))
                 .failsWithin(Duration.ofSeconds(5))
                 .withThrowableThat()
@@ -290,32 +290,32 @@ class LeasesTest {
     }
 
     @Test
-    void whoGivesUpWaitingHoldsNothing() {
+    void cancelledLeaseIsReleased() {
         queue.send("a");
-        lone.replica.hold();
+        fixture.replica.hold();
         CompletableFuture<Deliveries<String>> impatient = queue.leaseAsync(1, LONG);
-        await().until(() -> lone.replica.heldCommands() == 1);
+        await().until(() -> fixture.replica.heldCommands() == 1);
         impatient.cancel(false);
-        lone.replica.release();
-        await().until(() -> lone.node.queueStats("orders").depth() == 1);
+        fixture.replica.release();
+        await().until(() -> fixture.node.queueStats("orders").depth() == 1);
         assertThat(queue.poll()).isEqualTo("a");
     }
 
     @Test
-    void aPausedQueueGivesNothingAndWritesNothingMeanwhile() throws Exception {
+    void pausedQueueDeliversAndWritesNothing() throws Exception {
         queue.configure(settings -> settings.paused(true));
         queue.send("a");
         CompletableFuture<Deliveries<String>> worker = queue.leaseAsync(1, LONG);
         assertThat(queue.poll()).isNull();
-        long written = lone.node.status().appliedIndex();
+        long written = fixture.node.status().appliedIndex();
         assertThat(queue.poll()).isNull();
-        assertThat(lone.node.status().appliedIndex()).isEqualTo(written);
+        assertThat(fixture.node.status().appliedIndex()).isEqualTo(written);
         queue.configure(settings -> settings.paused(false));
         assertThat(worker.get(60, TimeUnit.SECONDS).all()).hasSize(1);
     }
 
     @Test
-    void theSameKeyIsTheSameMessage() {
+    void idempotencyKeyDeduplicates() {
         long first = queue.send("a", SendOptions.none().key("order-1"));
         assertThat(queue.poll()).isEqualTo("a");
         assertThat(queue.send("a", SendOptions.none().key("order-1"))).isEqualTo(first);
@@ -330,7 +330,7 @@ class LeasesTest {
     }
 
     @Test
-    void oneOfEachGroupIsGivenOutAtATime() throws Exception {
+    void groupDeliversOneMessageAtATime() throws Exception {
         queue.sendAll(List.of("a1", "a2", "b1"), payload -> SendOptions.none().group(payload.substring(0, 1)));
         Delivery<String> first = queue.lease();
         assertThat(first.message().group()).isEqualTo("a");
@@ -349,16 +349,16 @@ class LeasesTest {
         CompletableFuture<Deliveries<String>> worker = queue.leaseAsync(1, LONG);
         assertThat(worker.get(60, TimeUnit.SECONDS).all().get(0).payload()).isEqualTo("short");
         queue.send("short", SendOptions.none().timeToLive(Duration.ofSeconds(5)));
-        lone.replica.passTime(Duration.ofSeconds(6));
+        fixture.replica.advanceTime(Duration.ofSeconds(6));
         assertThat(queue.poll()).isNull();
-        lone.replica.passTime(Duration.ofMinutes(1));
-        assertThat(lone.node.queueStats("orders").expired()).isEqualTo(2);
+        fixture.replica.advanceTime(Duration.ofMinutes(1));
+        assertThat(fixture.node.queueStats("orders").expired()).isEqualTo(2);
         assertThat(queue.poll()).isEqualTo("late");
     }
 
     @Test
-    void anAckAndWhatItSendsHappenTogetherOrNotAtAll() throws Exception {
-        RaftQueue<String> mails = lone.queue("mails", PayloadCodec.string());
+    void ackWithSendsIsAtomic() throws Exception {
+        RaftQueue<String> mails = fixture.queue("mails", PayloadCodec.string());
         mails.configure(settings -> settings.maxMessages(1));
         mails.send("full");
         queue.send("order");
@@ -374,18 +374,18 @@ class LeasesTest {
                     .isInstanceOf(KeyReusedException.class);
         }
         assertThat(mails.browse(9)).hasSize(1);
-        assertThat(lone.node.queueStats("orders").acked()).isEqualTo(1);
+        assertThat(fixture.node.queueStats("orders").acked()).isEqualTo(1);
     }
 
     @Test
-    void whatAnAckSendsMayWaitAndExpire() throws Exception {
-        RaftQueue<String> mails = lone.queue("mails", PayloadCodec.string());
+    void ackWithSendsSupportsDelayAndTtl() throws Exception {
+        RaftQueue<String> mails = fixture.queue("mails", PayloadCodec.string());
         queue.send("order");
         queue.lease()
                 .ack(sends -> sends.send(mails, "reminder", SendOptions.none().delay(Duration.ofMinutes(2)))
                         .send(mails, "offer", SendOptions.none().timeToLive(Duration.ofMinutes(1))));
         assertThat(mails.browse(9)).extracting(message -> message.payload()).containsExactly("offer");
-        lone.replica.passTime(Duration.ofMinutes(2));
+        fixture.replica.advanceTime(Duration.ofMinutes(2));
         assertThat(mails.poll()).isEqualTo("reminder");
         assertThat(mails.poll()).isNull();
     }
@@ -403,7 +403,7 @@ class LeasesTest {
     @Test
     void anAckThatSendsTooMuchIsNotSubmitted() throws Exception {
         String half = "x".repeat(8 << 20);
-        try (var large = new LoneNode(64 << 20, half.length())) {
+        try (var large = new SingleNodeFixture(64 << 20, half.length())) {
             RaftQueue<String> orders = large.queue();
             orders.send("order");
             Delivery<String> delivery = orders.lease();
@@ -422,18 +422,18 @@ class LeasesTest {
     void aBatchThatWasNotAcknowledgedCanBeAcknowledgedAgain() throws Exception {
         queue.sendAll(List.of("a", "b"));
         try (Deliveries<String> batch = queue.withTimeout(Duration.ofSeconds(2)).lease(10, Duration.ZERO)) {
-            lone.replica.leaderless(true);
+            fixture.replica.leaderless(true);
             assertThatThrownBy(batch::ackAll).isInstanceOf(NoLeaderException.class);
-            lone.replica.leaderless(false);
+            fixture.replica.leaderless(false);
             assertThat(batch.ackAll()).isEmpty();
         }
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         assertThat(queue.poll()).as("it was acknowledged").isNull();
     }
 
     /** Otherwise a poison message would dead-letter the messages leased with it. */
     @Test
-    void whatABatchDidNotBeginHasNotFailed() throws Exception {
+    void unreadMessagesOfABatchAreReleased() throws Exception {
         queue.sendAll(List.of("done", "bad", "not begun"));
         try (Deliveries<String> batch = queue.lease(10, Duration.ZERO)) {
             batch.all().get(0).ack();
@@ -448,7 +448,7 @@ class LeasesTest {
 
     @Test
     void aDeadLetterThatCannotBeDecodedCanBeDeleted() throws Exception {
-        lone.queue("orders", PayloadCodec.bytes()).send(new byte[] {1});
+        fixture.queue("orders", PayloadCodec.bytes()).send(new byte[] {1});
         try (Delivery<String> delivery = queue.lease(Duration.ZERO)) {
             delivery.reject("not text");
             assertThat(queue.deadLetters().delete(delivery.id() + 1)).isFalse();
@@ -481,15 +481,15 @@ class LeasesTest {
 
     /** 0 ms would mean no expiry. */
     @Test
-    void theShortestTimeToLiveIsNotForEver() {
+    void subMillisecondTtlExpires() {
         queue.send("a", SendOptions.none().timeToLive(Duration.ofNanos(1)));
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         assertThat(queue.poll()).isNull();
     }
 
     /** A message added after the ack was submitted would be lost silently. */
     @Test
-    void nothingIsAddedToAnAckThatIsOver() throws Exception {
+    void sendAfterAckIsRejected() throws Exception {
         queue.send("a");
         var kept = new CompletableFuture<Sends>();
         try (Delivery<String> delivery = queue.lease()) {
@@ -500,20 +500,20 @@ class LeasesTest {
 
     @Test
     void severalThreadsAddToAnAck() {
-        way.needsMember("members and clients share this class");
-        var sends = new SendsWithAck(lone.node);
+        mode.assumeMember("members and clients share this class");
+        var sends = new SendsWithAck(fixture.node);
         IntStream.range(0, 100_000).parallel().forEach(i -> sends.send(queue, "a"));
         assertThat(sends.all()).hasSize(100_000);
     }
 
     @Test
-    void whatWouldExpireBeforeItCanBeReceivedIsNotSent() {
+    void ttlWithinDelayIsRejected() {
         SendOptions never = SendOptions.none().delay(LONG).timeToLive(LONG);
         assertThatThrownBy(() -> queue.send("a", never))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("expire");
         queue.send("b", never.timeToLive(LONG.plusSeconds(1)));
-        lone.replica.passTime(LONG);
+        fixture.replica.advanceTime(LONG);
         assertThat(queue.poll()).isEqualTo("b");
     }
 
@@ -529,6 +529,6 @@ class LeasesTest {
         queue.configure(now -> now.delay(Duration.ZERO).timeToLive(LONG));
         assertThatThrownBy(() -> queue.send("c", SendOptions.none().delay(LONG)))
                 .hasMessageContaining("would expire after");
-        assertThat(lone.replica.figures("orders").sent()).isEqualTo(1);
+        assertThat(fixture.replica.queueStats("orders").sent()).isEqualTo(1);
     }
 }

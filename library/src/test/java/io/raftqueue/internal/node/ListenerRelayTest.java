@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 class ListenerRelayTest {
 
     @Test
-    void aListenerThatBlocksOrThrowsKeepsNothingFromTheOthers() throws Exception {
+    void listenersAreIsolated() throws Exception {
         var release = new CountDownLatch(1);
-        var told = new CompletableFuture<Void>();
+        var notified = new CompletableFuture<Void>();
         NodeListener blocking = new NodeListener() {
             @Override
             public void queuesChanged() {
@@ -39,13 +39,13 @@ class ListenerRelayTest {
         NodeListener good = new NodeListener() {
             @Override
             public void queuesChanged() {
-                told.complete(null);
+                notified.complete(null);
             }
         };
         var relay = new ListenerRelay(List.of(blocking, throwing, good), Thread::new, cause -> {});
         try {
             relay.queuesChanged();
-            told.get(60, TimeUnit.SECONDS);
+            notified.get(60, TimeUnit.SECONDS);
         } finally {
             release.countDown();
             relay.close();
@@ -54,11 +54,11 @@ class ListenerRelayTest {
 
     /** Programs may create and delete hundreds of queues a second. */
     @Test
-    void aSlowListenerHearsOnceThatQueuesChanged() throws Exception {
+    void queuesChangedIsCoalesced() throws Exception {
         var release = new CountDownLatch(1);
         var changes = new AtomicInteger();
         var full = new CopyOnWriteArrayList<String>();
-        var told = new CompletableFuture<Void>();
+        var notified = new CompletableFuture<Void>();
         NodeListener slow = new NodeListener() {
             @Override
             public void leaderChanged(@Nullable String leaderId, long term) {
@@ -80,8 +80,8 @@ class ListenerRelayTest {
             }
 
             @Override
-            public void diskTrouble(String what) {
-                told.complete(null);
+            public void diskTrouble(String problem) {
+                notified.complete(null);
             }
         };
         var relay = new ListenerRelay(List.of(slow), Thread::new, cause -> {});
@@ -94,7 +94,7 @@ class ListenerRelayTest {
             relay.queueFull("mails");
             relay.diskTrouble("the last event");
             release.countDown();
-            told.get(60, TimeUnit.SECONDS);
+            notified.get(60, TimeUnit.SECONDS);
             assertThat(changes).hasValue(1);
             assertThat(full).containsExactly("orders", "mails");
             relay.queuesChanged();
@@ -107,12 +107,12 @@ class ListenerRelayTest {
 
     /** A failure to create one would occur on the Raft thread and stop the node. */
     @Test
-    void tellingNeedsNoThreadThatIsNotThereYet() throws Exception {
-        var told = new CompletableFuture<Long>();
+    void dispatchCreatesNoThread() throws Exception {
+        var notified = new CompletableFuture<Long>();
         NodeListener listener = new NodeListener() {
             @Override
             public void leaderChanged(@Nullable String leaderId, long term) {
-                told.complete(term);
+                notified.complete(term);
             }
         };
         var threads = new AtomicInteger();
@@ -128,7 +128,7 @@ class ListenerRelayTest {
         try {
             int before = threads.get();
             relay.leaderChanged("node01", 7);
-            assertThat(told.get(60, TimeUnit.SECONDS)).isEqualTo(7);
+            assertThat(notified.get(60, TimeUnit.SECONDS)).isEqualTo(7);
             assertThat(threads).hasValue(before);
         } finally {
             relay.close();

@@ -103,7 +103,7 @@ final class PairsOfCalls {
         RaftQueue<String> queue = at(node);
         List<String> all = List.of("leased", "blocked", "taken", "dead1", "dead2", "ready1", "ready2");
         List<Long> sent = queue.sendAll(
-                all, each -> all.indexOf(each) < 2 ? SendOptions.none().group("ada") : SendOptions.none());
+                all, item -> all.indexOf(item) < 2 ? SendOptions.none().group("ada") : SendOptions.none());
         for (int i = 0; i < all.size(); i++) {
             ids.put(all.get(i), sent.get(i));
         }
@@ -121,8 +121,8 @@ final class PairsOfCalls {
         return id > 0 ? "sent" : "no id";
     }
 
-    private String settle(RaftNode node, Settlement how) {
-        return at(node).settleAsync(List.of(receipt), how).join().isEmpty() ? "settled" : "stale";
+    private String settle(RaftNode node, Settlement settlement) {
+        return at(node).settleAsync(List.of(receipt), settlement).join().isEmpty() ? "settled" : "stale";
     }
 
     private String configure(RaftNode node, UnaryOperator<QueueSettings> change) {
@@ -132,8 +132,8 @@ final class PairsOfCalls {
 
     private List<String> messages(RaftNode node) {
         return at(node).inspect(ALL, 0, 100).stream()
-                .map(each ->
-                        each.message().payload() + " " + each.state() + " " + each.deliveryCount() + " " + each.error())
+                .map(item ->
+                        item.message().payload() + " " + item.state() + " " + item.deliveryCount() + " " + item.error())
                 .toList();
     }
 
@@ -149,7 +149,7 @@ final class PairsOfCalls {
     }
 
     /** Describes the observable state of the queue. */
-    String seen(RaftNode node) {
+    String observedState(RaftNode node) {
         List<String> messages = messages(node); // also brings the stats up to date
         QueueStats stats = node.queueStats(name);
         return messages

@@ -30,17 +30,17 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(600)
 class PairsOfCallsTest {
-    private static final int AT_A_TIME = 12;
+    private static final int CONCURRENCY = 12;
     private static final long SECONDS = Long.getLong("pairs.seconds", 10);
 
     /** The number of calls that set up a queue. */
-    private static final int BEFORE = 6;
+    private static final int SETUP_CALLS = 6;
 
     @TempDir
     Path directory;
 
     private final AtomicInteger queues = new AtomicInteger();
-    private final List<String> wrong = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> violations = Collections.synchronizedList(new ArrayList<>());
 
     /** Two calls and their outcomes in both sequential orders. */
     private record Pair(String one, String other, List<String> allowed) {}
@@ -56,17 +56,17 @@ class PairsOfCallsTest {
     private List<Pair> pairs() throws InterruptedException {
         List<Pair> pairs = new ArrayList<>();
         List<String> calls = List.copyOf(PairsOfCalls.CALLS.keySet());
-        try (var lone = new LoneNode()) {
+        try (var fixture = new SingleNodeFixture()) {
             Map<String, String> outcomes = new HashMap<>();
             for (String first : calls) {
                 for (String second : calls) {
-                    var queue = new PairsOfCalls(name(), lone.node);
-                    String one = queue.call(first, lone.node);
-                    String other = queue.call(second, lone.node);
-                    String seen = queue.seen(lone.node);
+                    var queue = new PairsOfCalls(name(), fixture.node);
+                    String one = queue.call(first, fixture.node);
+                    String other = queue.call(second, fixture.node);
+                    String seen = queue.observedState(fixture.node);
                     outcomes.put(first + "+" + second, outcome(one, other, seen));
                     outcomes.putIfAbsent(second + "-" + first, outcome(other, one, seen));
-                    lone.node.deleteQueue("pair" + queues.get()).join();
+                    fixture.node.deleteQueue("pair" + queues.get()).join();
                 }
             }
             for (int i = 0; i < calls.size(); i++) {
@@ -82,31 +82,31 @@ class PairsOfCallsTest {
 
     @Test
     @Tag("slow")
-    void eachCallIsOneStep() throws Exception {
+    void eachCallIsAtomic() throws Exception {
         try (RaftNode node = RaftNode.builder()
                 .standalone()
                 .directory(directory)
                 .fsync(false) // allows more rounds
                 .jmx(false)
                 .start()) {
-            play(List.of(node, node, node), SECONDS);
+            runPairs(List.of(node, node, node), SECONDS);
         }
     }
 
     @Tag("campaign")
     @Test
-    void eachCallIsOneStepThroughAnyNode() throws Exception {
+    void eachCallIsAtomicThroughAnyNode() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             List<RaftNode> nodes = List.of(cluster.node(1), cluster.node(2), cluster.node(3));
             for (RaftNode node : nodes) {
                 node.awaitReady(Duration.ofSeconds(60));
             }
-            play(nodes, 10 * SECONDS);
+            runPairs(nodes, 10 * SECONDS);
         }
     }
 
     /** Runs each pair once, then repeats the order-dependent pairs until the time is up. */
-    private void play(List<RaftNode> nodes, long seconds) throws Exception {
+    private void runPairs(List<RaftNode> nodes, long seconds) throws Exception {
         List<Pair> pairs = pairs();
         Collections.shuffle(pairs, new Random(1));
         List<Pair> ordered = pairs.stream()
@@ -114,46 +114,46 @@ class PairsOfCallsTest {
                 .toList();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         var next = new AtomicInteger();
-        ExecutorService threads = Executors.newFixedThreadPool(2 * AT_A_TIME);
+        ExecutorService threads = Executors.newFixedThreadPool(2 * CONCURRENCY);
         try {
-            List<CompletableFuture<Void>> players = new ArrayList<>();
-            for (int i = 0; i < AT_A_TIME; i++) {
-                players.add(CompletableFuture.runAsync(
+            List<CompletableFuture<Void>> runners = new ArrayList<>();
+            for (int i = 0; i < CONCURRENCY; i++) {
+                runners.add(CompletableFuture.runAsync(
                         () -> {
                             int round = next.getAndIncrement();
                             while (round < pairs.size() || System.nanoTime() - end < 0) {
                                 Pair pair =
                                         round < pairs.size() ? pairs.get(round) : ordered.get(round % ordered.size());
-                                playTogether(pair, nodes, threads, round);
+                                runConcurrently(pair, nodes, threads, round);
                                 round = next.getAndIncrement();
                             }
                         },
                         threads));
             }
-            players.forEach(CompletableFuture::join);
+            runners.forEach(CompletableFuture::join);
         } finally {
             threads.shutdown();
         }
-        assertThat(new TreeSet<>(wrong)).as("after %s rounds", next).isEmpty();
+        assertThat(new TreeSet<>(violations)).as("after %s rounds", next).isEmpty();
     }
 
-    private void playTogether(Pair pair, List<RaftNode> nodes, ExecutorService threads, int seed) {
+    private void runConcurrently(Pair pair, List<RaftNode> nodes, ExecutorService threads, int seed) {
         try {
             var random = new Random(seed);
             RaftNode first = nodes.get(random.nextInt(3));
             RaftNode second = nodes.get(random.nextInt(3));
             String name = name();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             var queue = new PairsOfCalls(name, first);
-            long oneCall = (System.nanoTime() - begun) / BEFORE;
+            long oneCall = (System.nanoTime() - startNanos) / SETUP_CALLS;
             var both = new CyclicBarrier(2);
             long ahead =
                     (long) (oneCall * (3 * random.nextDouble() - 1.5)); // to hit the second step of a non-atomic call
             var other = CompletableFuture.supplyAsync(() -> call(queue, pair.other, second, both, -ahead), threads);
             String one = call(queue, pair.one, first, both, ahead);
-            String outcome = outcome(one, other.join(), queue.seen(nodes.get(random.nextInt(3))));
+            String outcome = outcome(one, other.join(), queue.observedState(nodes.get(random.nextInt(3))));
             if (!pair.allowed.contains(outcome)) {
-                wrong.add(pair.one + " and " + pair.other + ":\n    " + outcome + "\n  is neither of\n    "
+                violations.add(pair.one + " and " + pair.other + ":\n    " + outcome + "\n  is neither of\n    "
                         + String.join("\n    ", pair.allowed) + "\n");
             }
             first.deleteQueue(name).join();

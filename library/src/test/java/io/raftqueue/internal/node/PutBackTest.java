@@ -34,19 +34,19 @@ import org.junit.jupiter.api.Timeout;
 class PutBackTest {
     private static final Duration LONG = Duration.ofHours(1);
 
-    private final LoneNode lone = new LoneNode(10_000);
-    private final LoneReplica replica = lone.replica;
-    private final RaftQueue<String> queue = lone.queue();
-    private final CountDownLatch handlersGoOn = new CountDownLatch(1);
+    private final SingleNodeFixture fixture = new SingleNodeFixture(10_000);
+    private final InMemoryReplica replica = fixture.replica;
+    private final RaftQueue<String> queue = fixture.queue();
+    private final CountDownLatch handlersProceed = new CountDownLatch(1);
 
     @AfterEach
     void close() {
-        handlersGoOn.countDown();
-        lone.close();
+        handlersProceed.countDown();
+        fixture.close();
     }
 
     /** Starts a take and cancels it while it is in flight. */
-    private void takeAndGiveUp() {
+    private void takeAndCancel() {
         replica.hold();
         CompletableFuture<String> impatient = queue.pollAsync(LONG);
         await().until(() -> replica.heldCommands() == 1);
@@ -68,7 +68,7 @@ class PutBackTest {
 
     private String handle(String message) {
         try {
-            handlersGoOn.await();
+            handlersProceed.await();
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
@@ -84,9 +84,9 @@ class PutBackTest {
     }
 
     @Test
-    void whatNobodyWantsAnyMoreIsBackInItsOldPlace() {
+    void cancelledTakeRestoresThePosition() {
         queue.sendAll(List.of("first", "second"));
-        takeAndGiveUp();
+        takeAndCancel();
         replica.release();
         await().until(() -> replica.putBacks.get() == 1);
         assertThat(waiting()).containsExactly("first", "second");
@@ -94,9 +94,9 @@ class PutBackTest {
     }
 
     @Test
-    void whoeverComesNextDoesNotOvertakeWhatIsOnItsWayBack() {
+    void nextPollDoesNotOvertakeAReturningMessage() {
         queue.sendAll(List.of("first", "second"));
-        takeAndGiveUp();
+        takeAndCancel();
         replica.release();
         assertThat(queue.poll()).isEqualTo("first");
         assertThat(queue.poll()).isEqualTo("second");
@@ -105,8 +105,8 @@ class PutBackTest {
     @Test
     void aMessageFromBeforeAPurgeDoesNotComeOutAfterIt() throws Exception {
         queue.send("old");
-        takeAndGiveUp();
-        FutureTask<Long> purge = LoneNode.onItsOwnThread(queue::purge);
+        takeAndCancel();
+        FutureTask<Long> purge = SingleNodeFixture.runOnNewThread(queue::purge);
         await().until(() -> replica.heldCommands() == 2);
         replica.release();
         purge.get(60, TimeUnit.SECONDS);
@@ -118,8 +118,8 @@ class PutBackTest {
     @Test
     void aNewQueueOfTheSameNameBeginsEmpty() {
         queue.send("old");
-        takeAndGiveUp();
-        CompletableFuture<Boolean> deleted = lone.node.deleteQueue("orders");
+        takeAndCancel();
+        CompletableFuture<Boolean> deleted = fixture.node.deleteQueue("orders");
         await().until(() -> replica.heldCommands() == 2);
         replica.release();
         assertThat(deleted.join()).isTrue();
@@ -129,25 +129,25 @@ class PutBackTest {
     }
 
     @Test
-    void withoutALeaderItIsTriedAgain() {
+    void putBackIsRetriedWithoutALeader() {
         queue.send("patience");
-        takeAndGiveUp();
+        takeAndCancel();
         replica.leaderless(true);
         replica.release();
-        await().until(() -> lone.node.queues().get(0).inFlight() == 1);
+        await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
         replica.leaderless(false);
-        await().until(() -> lone.node.queues().get(0).inFlight() == 0);
+        await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
         assertThat(waiting()).containsExactly("patience");
     }
 
     /** Each take is a log entry, which also needs disk space. */
     @Test
-    void whoWaitsForWhatCannotBePutBackWritesNothing() {
+    void waiterWritesNothingWhilePutBackFails() {
         queue.send("patience");
-        takeAndGiveUp();
+        takeAndCancel();
         replica.full(true);
         replica.release();
-        await().until(() -> lone.node.queues().get(0).inFlight() == 1);
+        await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
         CompletableFuture<String> waiter = queue.pollAsync(LONG);
         await().pollDelay(Duration.ofMillis(200)).until(() -> !waiter.isDone());
         assertThat(replica.takes).hasValue(1);
@@ -156,26 +156,26 @@ class PutBackTest {
     }
 
     @Test
-    void whoAsksForWhatCannotBePutBackHearsWhy() {
+    void pollReportsWhyPutBackFails() {
         queue.send("patience");
-        takeAndGiveUp();
+        takeAndCancel();
         replica.full(true);
         replica.release();
-        await().until(() -> lone.node.queues().get(0).inFlight() == 1);
+        await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
         assertThatThrownBy(() -> queue.withTimeout(Duration.ofMillis(300)).poll())
                 .isInstanceOf(StorageFullException.class)
                 .hasMessageContaining("are being returned")
                 .hasMessageContaining("no room");
         replica.full(false);
-        await().until(() -> lone.node.queues().get(0).inFlight() == 0);
+        await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
         assertThat(queue.poll()).isEqualTo("patience");
     }
 
     @Test
-    void whereAnOldMemberDoesNotKnowTheCommandItIsSentAgain() {
+    void putBackFallsBackToSendWithOldMembers() {
         queue.sendAll(List.of("first", "second"));
         replica.formatLevel(1);
-        takeAndGiveUp();
+        takeAndCancel();
         replica.release();
         await().until(() -> queue.size() == 2);
         assertThat(replica.putBacks).hasValue(0);
@@ -188,7 +188,7 @@ class PutBackTest {
         List<CompletableFuture<String>> handled = slowHandlers(50);
         await().until(() -> replica.bodiesRead.size() == 50);
         replica.forgetBodies(); // as log compaction may do with removed messages
-        handlersGoOn.countDown();
+        handlersProceed.countDown();
         assertThat(handled).extracting(CompletableFuture::join).containsExactlyElementsOf(messages(50));
     }
 
@@ -204,12 +204,12 @@ class PutBackTest {
                 .isInstanceOf(OverloadedException.class) // until then a take may still be in flight
                 .hasMessageContaining("wait for the handlers"));
         assertThat(replica.bodiesRead.size()).isLessThan(200);
-        handlersGoOn.countDown();
-        assertThat(handled).allSatisfy(each -> assertThat(each.join()).isEqualTo(large));
+        handlersProceed.countDown();
+        assertThat(handled).allSatisfy(future -> assertThat(future.join()).isEqualTo(large));
     }
 
     @Test
-    void closingTheNodePutsBackWhatFoundNobody() {
+    void closeReturnsUnclaimedMessages() {
         queue.sendAll(messages(50));
         List<CompletableFuture<String>> callers = new ArrayList<>();
         replica.hold();
@@ -219,36 +219,36 @@ class PutBackTest {
         await().until(() -> replica.heldCommands() > 1);
         callers.forEach(caller -> caller.cancel(false));
         replica.release();
-        lone.close();
-        assertThat(replica.figures("orders").depth()).isEqualTo(50);
+        fixture.close();
+        assertThat(replica.queueStats("orders").depth()).isEqualTo(50);
     }
 
     @Test
-    void closingTheNodePutsBackWhatHandlersHaveNotBegun() {
+    void closeReturnsMessagesOfUnstartedHandlers() {
         queue.sendAll(messages(50));
         List<CompletableFuture<String>> handled = slowHandlers(50);
         await().until(() -> replica.bodiesRead.size() == 50);
-        lone.close();
-        handlersGoOn.countDown();
-        long given = handled.stream()
-                .filter(each ->
-                        each.handle((message, failure) -> failure == null).join())
+        fixture.close();
+        handlersProceed.countDown();
+        long delivered = handled.stream()
+                .filter(future ->
+                        future.handle((message, failure) -> failure == null).join())
                 .count();
-        assertThat(given).isBetween(1L, 49L);
-        assertThat(replica.figures("orders").depth()).isEqualTo(50 - given);
+        assertThat(delivered).isBetween(1L, 49L);
+        assertThat(replica.queueStats("orders").depth()).isEqualTo(50 - delivered);
         assertThatThrownBy(handled.get(49)::join).hasCauseInstanceOf(ClosedException.class);
     }
 
     /** Without a leader the messages cannot be returned, and the node does not wait forever. */
     @Test
-    void whoseMessageCouldNotBePutBackIsNotToldThatNothingWasTaken() {
+    void failedPutBackIsOutcomeUnknown() {
         queue.sendAll(messages(50));
         List<CompletableFuture<String>> handled = slowHandlers(50);
         await().until(() -> replica.bodiesRead.size() == 50);
         replica.leaderless(true);
-        lone.close();
-        handlersGoOn.countDown();
-        assertThat(replica.figures("orders").depth()).isZero();
+        fixture.close();
+        handlersProceed.countDown();
+        assertThat(replica.queueStats("orders").depth()).isZero();
         assertThatThrownBy(handled.get(49)::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 
@@ -286,9 +286,9 @@ class PutBackTest {
     }
 
     @Test
-    void whatCannotBeDecodedEndsABatchAndIsThrownByTheNext() throws Exception {
-        RaftQueue<Integer> numbers = lone.node.queue("orders", PayloadCodec.json(Integer.class));
-        lone.node.queue("orders", PayloadCodec.json(Object.class)).sendAll(List.of(1, 2, "three", 4));
+    void undecodableMessageEndsTheBatchAndFailsTheNext() throws Exception {
+        RaftQueue<Integer> numbers = fixture.node.queue("orders", PayloadCodec.json(Integer.class));
+        fixture.node.queue("orders", PayloadCodec.json(Object.class)).sendAll(List.of(1, 2, "three", 4));
         assertThat(numbers.poll(10, Duration.ZERO)).extracting(Message::payload).containsExactly(1, 2);
         assertThatThrownBy(() -> numbers.poll(10, Duration.ZERO))
                 .isInstanceOfSatisfying(
@@ -298,12 +298,12 @@ class PutBackTest {
     }
 
     @Test
-    void queuesThatComeAndGoLeaveNothing() {
+    void pollingManyQueuesDoesNotLeak() {
         for (int i = 0; i < 1_000; i++) {
-            RaftQueue<String> asked = lone.node.queue("nowhere-" + i, PayloadCodec.string());
-            assertThat(asked.poll()).isNull();
+            RaftQueue<String> missing = fixture.node.queue("nowhere-" + i, PayloadCodec.string());
+            assertThat(missing.poll()).isNull();
         }
-        assertThat(lone.node.consumers.lineCount()).isLessThan(100);
+        assertThat(fixture.node.consumers.waitQueueCount()).isLessThan(100);
     }
 
     @Test
@@ -313,7 +313,7 @@ class PutBackTest {
         CompletableFuture<String> caller = queue.pollAsync();
         await().until(() -> replica.heldCommands() == 1);
         FutureTask<Void> first = closing();
-        await().until(() -> !first.isDone() && isRefused());
+        await().until(() -> !first.isDone() && rejectsCalls());
         FutureTask<Void> second = closing();
         await().pollDelay(Duration.ofMillis(100)).until(() -> !second.isDone());
         replica.release();
@@ -323,15 +323,15 @@ class PutBackTest {
     }
 
     private FutureTask<Void> closing() {
-        return LoneNode.onItsOwnThread(() -> {
-            lone.close();
+        return SingleNodeFixture.runOnNewThread(() -> {
+            fixture.close();
             return null;
         });
     }
 
-    private boolean isRefused() {
+    private boolean rejectsCalls() {
         try {
-            lone.node.checkRunning();
+            fixture.node.checkRunning();
             return false;
         } catch (ClosedException expected) {
             return true;
@@ -340,8 +340,8 @@ class PutBackTest {
 
     @Test
     void theRestOfABatchIsPutBackOnceHoweverOftenItsMessagesAreAskedFor() {
-        RaftQueue<Integer> numbers = lone.node.queue("orders", PayloadCodec.json(Integer.class));
-        lone.node.queue("orders", PayloadCodec.json(Object.class)).sendAll(List.of("one", 2));
+        RaftQueue<Integer> numbers = fixture.node.queue("orders", PayloadCodec.json(Integer.class));
+        fixture.node.queue("orders", PayloadCodec.json(Object.class)).sendAll(List.of("one", 2));
         TakenMessages<Integer> batch = numbers.pollAsync(2, LONG).join();
         assertThatThrownBy(batch::messages).isInstanceOf(CodecException.class);
         batch.putBack().join();

@@ -28,18 +28,18 @@ import org.junit.jupiter.api.TestFactory;
  */
 class QueueViewSuiteTest {
     /** Testers of unsupported operations, which must fail with UnsupportedOperationException. */
-    private static final Set<String> NOT_AT_THE_HEAD = Set.of(
+    private static final Set<String> UNSUPPORTED_TESTERS = Set.of(
             "CollectionRemoveTester",
             "CollectionRemoveAllTester",
             "CollectionRemoveIfTester",
             "CollectionRetainAllTester");
 
     /** Queues are deleted at this count, because a node allows at most 1,000. */
-    private static final int MOST_QUEUES = 200;
+    private static final int MAX_QUEUES = 200;
 
     private static final RaftNode NODE = RaftNode.temporary();
     private static final List<String> QUEUES = new ArrayList<>();
-    private static int made;
+    private static int created;
 
     @AfterAll
     static void close() {
@@ -47,11 +47,11 @@ class QueueViewSuiteTest {
     }
 
     private static Queue<String> queue(String... elements) {
-        if (QUEUES.size() == MOST_QUEUES) {
+        if (QUEUES.size() == MAX_QUEUES) {
             QUEUES.forEach(name -> NODE.deleteQueue(name).join());
             QUEUES.clear();
         }
-        String name = "q" + made++;
+        String name = "q" + created++;
         QUEUES.add(name);
         Queue<String> queue = NODE.queue(name, PayloadCodec.string()).asBlockingQueue();
         Collections.addAll(queue, elements);
@@ -95,7 +95,7 @@ class QueueViewSuiteTest {
         failures.addAll(Collections.list(result.errors()));
         for (TestFailure failure : failures) {
             Throwable thrown = failure.thrownException();
-            if (NOT_AT_THE_HEAD.stream().noneMatch(name(test)::startsWith)) {
+            if (UNSUPPORTED_TESTERS.stream().noneMatch(name(test)::startsWith)) {
                 throw thrown;
             }
             assertThat(thrown).isInstanceOf(UnsupportedOperationException.class);

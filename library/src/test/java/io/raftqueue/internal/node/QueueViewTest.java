@@ -8,7 +8,7 @@ import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.internal.node.LoneNode.Way;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -27,25 +27,25 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The table in {@link QueueView}'s Javadoc, row by row. */
 @ParameterizedClass
-@EnumSource(Way.class)
+@EnumSource(AccessMode.class)
 class QueueViewTest {
-    private final Way way;
-    private final LoneNode lone;
+    private final AccessMode mode;
+    private final SingleNodeFixture fixture;
     private final BlockingQueue<String> view;
 
-    QueueViewTest(Way way) {
-        this.way = way;
-        lone = new LoneNode(way);
-        view = lone.queue().asBlockingQueue();
+    QueueViewTest(AccessMode mode) {
+        this.mode = mode;
+        fixture = new SingleNodeFixture(mode);
+        view = fixture.queue().asBlockingQueue();
     }
 
     @AfterEach
     void close() {
-        lone.close();
+        fixture.close();
     }
 
     private void limit(long messages) {
-        lone.node.configureQueue("orders", new QueueSettings(messages, 0)).join();
+        fixture.node.configureQueue("orders", new QueueSettings(messages, 0)).join();
     }
 
     @Test
@@ -85,13 +85,13 @@ class QueueViewTest {
 
     /** Each rejected send would be an entry in every member's log. */
     @Test
-    void aQueueThatWorkersFillIsNotAskedAgainAndAgain() throws Exception {
+    void leasedMessagesCountAgainstCapacity() throws Exception {
         limit(1);
         view.add("a");
-        try (var leased = lone.queue().lease()) {
+        try (var leased = fixture.queue().lease()) {
             assertThat(view.remainingCapacity()).isZero();
             assertThat(view.offer("b", 100, TimeUnit.MILLISECONDS)).isFalse();
-            assertThat(lone.node.queueStats("orders").refused()).isZero();
+            assertThat(fixture.node.queueStats("orders").refused()).isZero();
             leased.ack();
         }
         assertThat(view.offer("b", 1, TimeUnit.SECONDS)).isTrue();
@@ -107,18 +107,18 @@ class QueueViewTest {
     }
 
     @Test
-    void whoPutsWhereThereIsRoomWaitsForNobody() throws Exception {
-        way.needsMember("a client has one request in flight at a time");
-        lone.replica.hold();
+    void putsRunConcurrentlyWhenThereIsCapacity() throws Exception {
+        mode.assumeMember("a client has one request in flight at a time");
+        fixture.replica.hold();
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            putting.add(begin(() -> {
+            putting.add(startTask(() -> {
                 view.put("a");
                 return true;
             }));
         }
-        await().until(() -> lone.replica.heldCommands() == 3);
-        lone.replica.release();
+        await().until(() -> fixture.replica.heldCommands() == 3);
+        fixture.replica.release();
         for (FutureTask<Boolean> put : putting) {
             assertThat(put.get(60, TimeUnit.SECONDS)).isTrue();
         }
@@ -126,28 +126,28 @@ class QueueViewTest {
 
     /** A send is replicated to all members before the queue can reject it. */
     @Test
-    void whoWaitsForRoomWritesNothing() throws Exception {
-        lone.node.configureQueue("orders", new QueueSettings(0, 100)).join();
+    void blockedPutWritesNothing() throws Exception {
+        fixture.node.configureQueue("orders", new QueueSettings(0, 100)).join();
         view.add("x".repeat(60));
         List<FutureTask<Boolean>> putting = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            putting.add(begin(() -> {
+            putting.add(startTask(() -> {
                 view.put("y".repeat(60));
                 return true;
             }));
         }
         assertThat(view.offer("y".repeat(60), 200, TimeUnit.MILLISECONDS)).isFalse();
-        assertThat(lone.node.queueStats("orders").refused()).isZero();
+        assertThat(fixture.node.queueStats("orders").refused()).isZero();
         for (int taken = 0; taken < 5; taken++) {
             assertThat(view.take()).hasSize(60);
         }
         for (FutureTask<Boolean> put : putting) {
             assertThat(put.get(60, TimeUnit.SECONDS)).isTrue();
         }
-        assertThat(lone.node.queueStats("orders").refused()).isZero();
+        assertThat(fixture.node.queueStats("orders").refused()).isZero();
     }
 
-    private static FutureTask<Boolean> begin(Callable<Boolean> call) {
+    private static FutureTask<Boolean> startTask(Callable<Boolean> call) {
         var task = new FutureTask<>(call);
         var thread = new Thread(task);
         thread.setDaemon(true);
@@ -156,28 +156,28 @@ class QueueViewTest {
     }
 
     @Test
-    void whoWaitsForRoomHearsOfTheEnd() {
+    void blockedPutFailsOnClose() {
         limit(1);
         view.add("a");
-        FutureTask<Boolean> putting = begin(() -> {
+        FutureTask<Boolean> putting = startTask(() -> {
             view.put("b");
             return true;
         });
         await().pollDelay(50, TimeUnit.MILLISECONDS).until(() -> !putting.isDone());
-        lone.close();
+        fixture.close();
         assertThatThrownBy(() -> putting.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
     }
 
     @Test
-    void whoOffersWithoutALeaderWaitsNoLongerThanHeSaid() {
-        lone.replica.leaderless(true);
+    void offerWithoutALeaderHonorsItsTimeout() {
+        fixture.replica.leaderless(true);
         assertThatThrownBy(() -> view.offer("a", 20, TimeUnit.MILLISECONDS))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("within 20ms");
     }
 
     @Test
-    void anInterruptEndsTheWaitForRoom() throws Exception {
+    void putIsInterruptible() throws Exception {
         limit(1);
         view.add("a");
         Thread.currentThread().interrupt();
@@ -221,22 +221,22 @@ class QueueViewTest {
         for (int i = 0; i < 2_500; i++) {
             all.add("m" + i);
         }
-        lone.queue().sendAll(all.subList(0, 700));
-        lone.queue().sendAll(all.subList(700, 1_400));
-        lone.queue().sendAll(all.subList(1_400, 1_900));
-        lone.queue().sendAll(all.subList(1_900, 2_500));
-        var some = new ArrayList<String>();
-        assertThat(view.drainTo(some, 3)).isEqualTo(3);
-        assertThat(some).containsExactly("m0", "m1", "m2");
-        assertThat(view.drainTo(some)).isEqualTo(2_497);
-        assertThat(some).isEqualTo(all);
-        assertThat(view.drainTo(some)).isZero();
-        assertThat(view.drainTo(some, 0)).isZero();
+        fixture.queue().sendAll(all.subList(0, 700));
+        fixture.queue().sendAll(all.subList(700, 1_400));
+        fixture.queue().sendAll(all.subList(1_400, 1_900));
+        fixture.queue().sendAll(all.subList(1_900, 2_500));
+        var drained = new ArrayList<String>();
+        assertThat(view.drainTo(drained, 3)).isEqualTo(3);
+        assertThat(drained).containsExactly("m0", "m1", "m2");
+        assertThat(view.drainTo(drained)).isEqualTo(2_497);
+        assertThat(drained).isEqualTo(all);
+        assertThat(view.drainTo(drained)).isZero();
+        assertThat(view.drainTo(drained, 0)).isZero();
         assertThatThrownBy(() -> view.drainTo(view)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void whatTheTargetOfADrainRefusesIsNotLost() {
+    void drainToFullTargetLosesNothing() {
         view.addAll(List.of("a", "b", "c"));
         var small = new ArrayBlockingQueue<String>(1);
         assertThatThrownBy(() -> view.drainTo(small)).isInstanceOf(IllegalStateException.class);
@@ -246,7 +246,7 @@ class QueueViewTest {
     }
 
     @Test
-    void looking() {
+    void inspecting() {
         assertThat(view.isEmpty()).isTrue();
         view.addAll(List.of("a", "b"));
         assertThat(view).hasSize(2);
@@ -256,11 +256,11 @@ class QueueViewTest {
         assertThat(view.stream().toList()).containsExactly("a", "b");
         assertThat(view.remainingCapacity()).isEqualTo(Integer.MAX_VALUE);
         assertThat(view.toString())
-                .isEqualTo("view of queue orders on " + lone.own().id());
+                .isEqualTo("view of queue orders on " + fixture.owner().id());
     }
 
     @Test
-    void iteratingLeavesOutWhatWasRemovedMeanwhile() {
+    void iteratorSkipsRemovedMessages() {
         for (int i = 0; i < 200; i++) {
             view.add("m" + i);
         }
@@ -297,14 +297,14 @@ class QueueViewTest {
     }
 
     @Test
-    void nullsAreNoMessages() {
+    void nullIsRejected() {
         assertThatThrownBy(() -> view.add(null)).isInstanceOf(NullPointerException.class);
     }
 
     @Test
-    void whoOffersToAClosedQueueHearsThatItIsClosed() {
+    void offerToClosedQueueFails() {
         limit(1);
-        RaftQueue<String> queue = lone.queue();
+        RaftQueue<String> queue = fixture.queue();
         BlockingQueue<String> full = queue.asBlockingQueue();
         full.add("a");
         queue.close();

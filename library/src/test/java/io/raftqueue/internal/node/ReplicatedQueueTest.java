@@ -19,7 +19,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.node.LoneNode.Way;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.SendingCommand;
 import java.nio.charset.StandardCharsets;
@@ -40,27 +40,27 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the queue's methods and the threads on which they complete. */
 @ParameterizedClass
-@EnumSource(Way.class)
+@EnumSource(AccessMode.class)
 class ReplicatedQueueTest {
     private final List<String> full = new CopyOnWriteArrayList<>();
-    private final Way way;
-    private final LoneNode lone;
+    private final AccessMode mode;
+    private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
 
-    ReplicatedQueueTest(Way way) {
-        this.way = way;
-        lone = new LoneNode(way, new NodeListener() {
+    ReplicatedQueueTest(AccessMode mode) {
+        this.mode = mode;
+        fixture = new SingleNodeFixture(mode, new NodeListener() {
             @Override
             public void queueFull(String queue) {
                 full.add(queue);
             }
         });
-        queue = lone.queue();
+        queue = fixture.queue();
     }
 
     @AfterEach
     void close() {
-        lone.close();
+        fixture.close();
     }
 
     @Test
@@ -76,19 +76,19 @@ class ReplicatedQueueTest {
     @Test
     void anEmptyBatchSendsNothing() {
         assertThat(queue.sendAll(List.of())).isEmpty();
-        assertThat(lone.node.queues()).isEmpty();
+        assertThat(fixture.node.queues()).isEmpty();
     }
 
     @Test
-    void theRefusalOfABatchNamesTheMessageThatIsTheCause() {
+    void batchRejectionNamesTheOffendingMessage() {
         queue.send("first", SendOptions.none().key("k"));
-        assertRefusalOfTheSecond(
+        assertSecondIsRejected(
                 SendOptions.none().key("k"),
                 "the key of message 2 of the batch belongs to a message with different content");
-        assertRefusalOfTheSecond(
+        assertSecondIsRejected(
                 SendOptions.none().delay(Duration.ofHours(2)).timeToLive(Duration.ofHours(1)),
                 "message 2 of the batch would expire");
-        assertRefusalOfTheSecond(
+        assertSecondIsRejected(
                 SendOptions.none().header("h", "x".repeat(70_000)),
                 "the headers and content type of message 2 of the batch");
         assertThatThrownBy(() -> queue.sendAll(List.of("a", "x".repeat(2 << 20))))
@@ -96,10 +96,10 @@ class ReplicatedQueueTest {
         assertThat(queue.size()).isEqualTo(1);
     }
 
-    private void assertRefusalOfTheSecond(SendOptions options, String why) {
+    private void assertSecondIsRejected(SendOptions options, String expected) {
         assertThatThrownBy(() -> queue.sendAll(
                         List.of("a", "b", "c"), payload -> payload.equals("b") ? options : SendOptions.none()))
-                .hasMessageContaining(why);
+                .hasMessageContaining(expected);
     }
 
     @Test
@@ -124,7 +124,7 @@ class ReplicatedQueueTest {
             }));
         }
         chains.forEach(CompletableFuture::join);
-        assertThat(threads).doesNotContain(lone.replica.thread);
+        assertThat(threads).doesNotContain(fixture.replica.thread);
     }
 
     @Test
@@ -151,7 +151,7 @@ class ReplicatedQueueTest {
     }
 
     @Test
-    void aPurgeSaysHowMany() {
+    void purgeReturnsTheCount() {
         assertThat(queue.purge()).isZero();
         queue.sendAll(List.of("a", "b"));
         assertThat(queue.purge()).isEqualTo(2);
@@ -160,7 +160,7 @@ class ReplicatedQueueTest {
 
     @Test
     void limitsAreStatedAndNothingIsSentBeyondThem() {
-        way.needsMember("the server enforces a client's batch limit");
+        mode.assumeMember("the server enforces a client's batch limit");
         String large = "x".repeat(1_001);
         assertThatThrownBy(() -> queue.send(large))
                 .isInstanceOf(MessageTooLargeException.class)
@@ -179,96 +179,96 @@ class ReplicatedQueueTest {
     @Test
     void queueNamesAreChecked() {
         for (String name : List.of("", "a b", "a/b", "ä", "x".repeat(129))) {
-            assertThatThrownBy(() -> lone.queue(name, PayloadCodec.string()))
+            assertThatThrownBy(() -> fixture.queue(name, PayloadCodec.string()))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageStartingWith("queue name \"" + name + "\" is not usable");
         }
-        lone.queue("A-z_0.9", PayloadCodec.string()).send("a");
+        fixture.queue("A-z_0.9", PayloadCodec.string()).send("a");
     }
 
     @Test
     void twoLimitsSetAtOnceBothHold() {
-        lone.node.configureQueue("orders", new QueueSettings(7, 7)).join();
-        lone.replica.hold();
-        var messages = lone.node.configureQueue("orders", now -> now.maxMessages(5));
-        var bytes = lone.node.configureQueue("orders", now -> now.maxBytes(100));
-        lone.replica.release();
+        fixture.node.configureQueue("orders", new QueueSettings(7, 7)).join();
+        fixture.replica.hold();
+        var messages = fixture.node.configureQueue("orders", now -> now.maxMessages(5));
+        var bytes = fixture.node.configureQueue("orders", now -> now.maxBytes(100));
+        fixture.replica.release();
         messages.join();
         bytes.join();
-        assertThat(lone.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 100));
+        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 100));
     }
 
     /** Each change is valid against the settings that its caller saw. */
     @Test
-    void ofTwoChangesThatExcludeEachOtherOneIsRefused() {
-        lone.node.configureQueue("orders", new QueueSettings(7, 7)).join();
-        lone.replica.hold();
-        var delay = lone.node.configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)));
-        var life = lone.node.configureQueue("orders", now -> now.timeToLive(Duration.ofSeconds(3)));
-        lone.replica.release();
-        await().until(() -> delay.isDone() && life.isDone());
-        assertThat(delay.isCompletedExceptionally()).isNotEqualTo(life.isCompletedExceptionally());
-        assertThatThrownBy((delay.isCompletedExceptionally() ? delay : life)::join)
+    void oneOfTwoConflictingChangesIsRejected() {
+        fixture.node.configureQueue("orders", new QueueSettings(7, 7)).join();
+        fixture.replica.hold();
+        var delay = fixture.node.configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)));
+        var ttl = fixture.node.configureQueue("orders", now -> now.timeToLive(Duration.ofSeconds(3)));
+        fixture.replica.release();
+        await().until(() -> delay.isDone() && ttl.isDone());
+        assertThat(delay.isCompletedExceptionally()).isNotEqualTo(ttl.isCompletedExceptionally());
+        assertThatThrownBy((delay.isCompletedExceptionally() ? delay : ttl)::join)
                 .hasCauseInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("nothing was changed");
     }
 
     @Test
-    void settingsWaitUntilMembersThatHaveJustJoinedSayWhatTheyKnow() {
-        lone.replica.formatLevelUnknown();
-        var pausing = lone.node.configureQueue("orders", settings -> settings.paused(true));
+    void settingsChangeWaitsForUnknownFormatLevel() {
+        fixture.replica.formatLevelUnknown();
+        var pausing = fixture.node.configureQueue("orders", settings -> settings.paused(true));
         await().pollDelay(Duration.ofMillis(100)).until(() -> !pausing.isDone());
-        lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);
+        fixture.replica.formatLevel(CommandCodec.LEVEL_5);
         pausing.join();
-        assertThat(lone.node.queueStats("orders").settings().paused()).isTrue();
+        assertThat(fixture.node.queueStats("orders").settings().paused()).isTrue();
     }
 
     @Test
     void aPlainSendDoesNotPassAnEarlierSendOfItsCaller() {
-        lone.replica.formatLevelUnknown();
+        fixture.replica.formatLevelUnknown();
         var first = queue.sendAsync("a", SendOptions.none().key("A-1"));
         var second = queue.sendAsync("b");
-        lone.replica.formatLevel(CommandCodec.LEVEL);
+        fixture.replica.formatLevel(CommandCodec.LEVEL);
         assertThat(List.of(first.join(), second.join())).containsExactly(1L, 2L);
     }
 
     @Test
-    void anErrorInSubmitEndsOneCommandAlone() {
-        way.needsMember("a client receives the error from its server");
-        lone.replica.broken.set(SendingCommand.SendEach.class);
+    void submitErrorFailsOnlyItsCommand() {
+        mode.assumeMember("a client receives the error from its server");
+        fixture.replica.failingCommand.set(SendingCommand.SendEach.class);
         assertThatThrownBy(() -> queue.send("a", SendOptions.none().key("A-1"))).isInstanceOf(StackOverflowError.class);
         assertThat(queue.send("b", SendOptions.none().key("A-2"))).isEqualTo(1);
     }
 
     @Test
-    void aSendWithAKeyIsRefusedWhereAMemberCannotReadIt() {
-        way.needsMember("a client requires that all members support its commands");
-        lone.replica.formatLevel(1);
-        RaftQueue<String> hasty = queue.withTimeout(Duration.ofMillis(50));
-        assertThatThrownBy(() -> hasty.send("a", SendOptions.none().key("A-1")))
+    void keyedSendIsRejectedWithAnOldMember() {
+        mode.assumeMember("a client requires that all members support its commands");
+        fixture.replica.formatLevel(1);
+        RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
+        assertThatThrownBy(() -> shortTimeout.send("a", SendOptions.none().key("A-1")))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("not every member");
         var waits = queue.sendAsync("a", SendOptions.none().key("A-1"));
-        lone.close();
+        fixture.close();
         assertThatThrownBy(waits::join).hasCauseInstanceOf(RaftQueueException.class);
     }
 
     @Test
-    void settingsThatAnOlderMemberDoesNotKnowAreRefused() {
-        way.needsMember("a client requires that all members support its commands");
-        lone.replica.formatLevel(1);
+    void newSettingsAreRejectedWithAnOldMember() {
+        mode.assumeMember("a client requires that all members support its commands");
+        fixture.replica.formatLevel(1);
         queue.configure(settings -> settings.maxMessages(5));
         assertThatThrownBy(() ->
                         queue.configure(settings -> settings.maxMessages(6).paused(true)))
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageContaining("not every member");
-        assertThat(lone.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 0));
+        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(new QueueSettings(5, 0));
     }
 
     @Test
-    void aFullQueueSaysSoAndTellsListeners() {
-        way.needsMember("a client has no listeners");
-        lone.node.configureQueue("orders", new QueueSettings(2, 0)).join();
+    void fullQueueRejectsAndNotifiesListeners() {
+        mode.assumeMember("a client has no listeners");
+        fixture.node.configureQueue("orders", new QueueSettings(2, 0)).join();
         queue.sendAll(List.of("a", "b"));
         assertThatThrownBy(() -> queue.send("c"))
                 .isInstanceOfSatisfying(
@@ -283,21 +283,23 @@ class ReplicatedQueueTest {
 
     @Test
     void settingsOfTwoLimitsLeaveTheOthers() {
-        lone.node
+        fixture.node
                 .configureQueue("orders", now -> now.delay(Duration.ofSeconds(5)))
                 .join();
-        lone.node.configureQueue("orders", new QueueSettings(7, 0)).join();
-        assertThat(lone.node.queueStats("orders").settings())
+        fixture.node.configureQueue("orders", new QueueSettings(7, 0)).join();
+        assertThat(fixture.node.queueStats("orders").settings())
                 .isEqualTo(QueueSettings.DEFAULTS.delay(Duration.ofSeconds(5)).maxMessages(7));
 
-        lone.node.configureQueue("orders", QueueSettings.DEFAULTS.maxBytes(9)).join();
-        assertThat(lone.node.queueStats("orders").settings()).isEqualTo(QueueSettings.DEFAULTS.maxBytes(9));
+        fixture.node
+                .configureQueue("orders", QueueSettings.DEFAULTS.maxBytes(9))
+                .join();
+        assertThat(fixture.node.queueStats("orders").settings()).isEqualTo(QueueSettings.DEFAULTS.maxBytes(9));
     }
 
     @Test
     void aMessageThatCannotBeDecodedIsNeverDropped() {
         queue.send("no json");
-        RaftQueue<Integer> numbers = lone.queue("orders", Integer.class);
+        RaftQueue<Integer> numbers = fixture.queue("orders", Integer.class);
         assertThatThrownBy(numbers::peek).isInstanceOf(CodecException.class);
         assertThat(numbers.size()).isEqualTo(1);
         assertThatThrownBy(numbers::poll)
@@ -315,7 +317,7 @@ class ReplicatedQueueTest {
 
     @Test
     void aCodecThatGivesNullDropsNothing() {
-        RaftQueue<String> broken = lone.queue("orders", new PayloadCodec<>() {
+        RaftQueue<String> broken = fixture.queue("orders", new PayloadCodec<>() {
             @Override
             public @Nullable EncodedPayload encode(String value) {
                 return value.isEmpty()
@@ -339,7 +341,7 @@ class ReplicatedQueueTest {
     }
 
     @Test
-    void aCodecThatEndsInAnErrorDropsNothingAndLetsNobodyWait() {
+    void codecErrorFailsTheCallAndKeepsThePayload() {
         // Other JVM languages may throw a plain Error for "not implemented".
         List<Error> errors = List.of(
                 new NoClassDefFoundError("Order"),
@@ -348,7 +350,7 @@ class ReplicatedQueueTest {
                 new ServiceConfigurationError("no provider"),
                 new Error("not implemented"));
         for (Error error : errors) {
-            RaftQueue<String> broken = lone.queue("orders", new PayloadCodec<>() {
+            RaftQueue<String> broken = fixture.queue("orders", new PayloadCodec<>() {
                 @Override
                 public EncodedPayload encode(String value) {
                     return new EncodedPayload(value.getBytes(StandardCharsets.UTF_8), "text/plain");
@@ -376,8 +378,8 @@ class ReplicatedQueueTest {
     }
 
     @Test
-    void whatCannotBeEncodedIsNotSent() {
-        RaftQueue<Object> objects = lone.queue("objects", Object.class);
+    void unencodablePayloadIsNotSent() {
+        RaftQueue<Object> objects = fixture.queue("objects", Object.class);
         assertThatThrownBy(() -> objects.send(new Object()))
                 .isInstanceOfSatisfying(
                         CodecException.class, e -> assertThat(e.undecoded()).isNull())
@@ -396,74 +398,74 @@ class ReplicatedQueueTest {
     @Test
     void aThreadThatWasInterruptedBeforeTakesNothing() {
         queue.send("a");
-        lone.replica.hold();
+        fixture.replica.hold();
         Thread.currentThread().interrupt();
         assertThatThrownBy(queue::take).isInstanceOf(InterruptedException.class);
         Thread.currentThread().interrupt();
         assertThatThrownBy(queue::lease).isInstanceOf(InterruptedException.class);
-        assertThat(lone.replica.heldCommands()).isZero();
-        lone.replica.release();
+        assertThat(fixture.replica.heldCommands()).isZero();
+        fixture.replica.release();
     }
 
     @Test
-    void figuresAreThoseOfTheState() {
+    void statsReflectTheState() {
         queue.sendAll(List.of("aa", "bb", "cc"));
         queue.poll();
-        QueueStats stats = lone.node.queueStats("orders");
+        QueueStats stats = fixture.node.queueStats("orders");
         assertThat(stats.depth()).isEqualTo(2);
         assertThat(stats.bytes()).isEqualTo(4);
         assertThat(stats.sent()).isEqualTo(3);
         assertThat(stats.taken()).isEqualTo(1);
         assertThat(stats.settings()).isEqualTo(QueueSettings.DEFAULTS);
-        assertThat(lone.node.queueStats("nowhere")).isNull();
+        assertThat(fixture.node.queueStats("nowhere")).isNull();
     }
 
     @Test
     void aDeletedQueueIsGone() {
-        assertThat(lone.node.deleteQueue("orders").join()).isFalse();
+        assertThat(fixture.node.deleteQueue("orders").join()).isFalse();
         queue.send("a");
-        assertThat(lone.node.deleteQueue("orders").join()).isTrue();
-        assertThat(lone.node.queues()).isEmpty();
+        assertThat(fixture.node.deleteQueue("orders").join()).isTrue();
+        assertThat(fixture.node.queues()).isEmpty();
         assertThat(queue.poll()).isNull();
     }
 
     @Test
-    void anotherDeadlineIsTheSameHandle() {
+    void withTimeoutSharesTheHandle() {
         queue.size(); // a client connects
-        RaftQueue<String> hasty = queue.withTimeout(Duration.ofMillis(50));
-        hasty.send("a");
+        RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
+        shortTimeout.send("a");
         assertThat(queue.poll()).isEqualTo("a");
-        hasty.close();
+        shortTimeout.close();
         assertThatThrownBy(queue::poll).hasMessageContaining("this handle of queue orders is closed");
         assertThatThrownBy(() -> queue.withTimeout(Duration.ZERO)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void awaitReadyTellsWhyNot() throws Exception {
-        way.needsMember("a client reports each server's response");
+    void awaitReadyReportsTheReason() throws Exception {
+        mode.assumeMember("a client reports each server's response");
         queue.awaitReady(Duration.ofSeconds(1));
-        lone.replica.leaderless(true);
+        fixture.replica.leaderless(true);
         assertThatThrownBy(() -> queue.awaitReady(Duration.ofMillis(50)))
                 .hasMessageContaining("not ready: there is no leader")
                 .hasMessageContaining("node01 is Candidate");
     }
 
     @Test
-    void aSlowOrThrowingListenerStopsNobody() {
-        var heard = new CopyOnWriteArrayList<Throwable>();
-        lone.node.addListener(new NodeListener() {
+    void throwingListenerDoesNotAffectOthers() {
+        var received = new CopyOnWriteArrayList<Throwable>();
+        fixture.node.addListener(new NodeListener() {
             @Override
             public void failed(Throwable cause) {
                 throw new IllegalStateException("listener");
             }
         });
-        lone.node.addListener(new NodeListener() {
+        fixture.node.addListener(new NodeListener() {
             @Override
             public void failed(Throwable cause) {
-                heard.add(cause);
+                received.add(cause);
             }
         });
-        lone.replica.fail(new java.io.IOException("disk"));
-        await().until(() -> heard.size() == 1);
+        fixture.replica.fail(new java.io.IOException("disk"));
+        await().until(() -> received.size() == 1);
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Copies each member's directory while it is stopped, as the manual describes, and later restores the copies. */
 @Timeout(180)
 class RestoredBackupTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -54,7 +54,7 @@ class RestoredBackupTest {
         for (int node = 1; node <= 3; node++) {
             cluster.stop(node);
             copy(cluster.directory(node), backup(node));
-            cluster.start(node).awaitReady(PATIENCE);
+            cluster.start(node).awaitReady(TIMEOUT);
             for (int i = 0; i < sendsBetween; i++) {
                 cluster.queue(node).send("before " + node + " " + i);
             }
@@ -64,7 +64,7 @@ class RestoredBackupTest {
     /**
      * @param first the first node to restore; earlier nodes get empty directories
      */
-    private void putBack(ClusterFixture cluster, int first) throws IOException {
+    private void restore(ClusterFixture cluster, int first) throws IOException {
         for (int node = 1; node <= 3; node++) {
             cluster.stop(node);
         }
@@ -77,26 +77,26 @@ class RestoredBackupTest {
     }
 
     private static List<String> drained(RaftQueue<String> queue) {
-        List<String> there = new ArrayList<>();
+        List<String> messages = new ArrayList<>();
         for (String m = queue.poll(); m != null; m = queue.poll()) {
-            there.add(m);
+            messages.add(m);
         }
-        return there;
+        return messages;
     }
 
     @Test
     @Tag("slow")
-    void whatIsSentToARestoredClusterIsStored() throws Exception {
+    void restoredClusterStoresNewSends() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             backUpInTurn(cluster, 20);
-            putBack(cluster, 2);
+            restore(cluster, 2);
             cluster.start(2);
             cluster.start(3);
             cluster.awaitLeader();
             cluster.start(1);
             List<String> sent = new ArrayList<>();
             for (int node = 1; node <= 3; node++) {
-                cluster.node(node).awaitReady(PATIENCE);
+                cluster.node(node).awaitReady(TIMEOUT);
                 for (int i = 0; i < 5; i++) {
                     sent.add("after " + node + " " + i);
                     cluster.queue(node).withTimeout(Duration.ofSeconds(5)).send("after " + node + " " + i);
@@ -111,10 +111,10 @@ class RestoredBackupTest {
      */
     @Test
     @Tag("slow")
-    void whatIsAcknowledgedWhileARestoredMemberCatchesUpIsStored() throws Exception {
+    void sendsAckedDuringCatchUpAreStored() throws Exception {
         try (var cluster = ClusterFixture.started(directory.resolve("live"), 3)) {
             backUpInTurn(cluster, 200);
-            putBack(cluster, 1);
+            restore(cluster, 1);
             cluster.start(3);
             cluster.start(2);
             cluster.awaitLeader();

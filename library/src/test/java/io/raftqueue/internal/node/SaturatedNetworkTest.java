@@ -31,16 +31,16 @@ class SaturatedNetworkTest {
     Path directory;
 
     @Test
-    void whatTheNetworkCarriesIsAcknowledged() throws Exception {
+    void sendsKeepCompleting() throws Exception {
         List<Integer> outside = FreePorts.of(3);
         List<Integer> inside = FreePorts.of(3);
         String[] members = new String[3];
         List<RaftNode> nodes = new ArrayList<>();
-        AtomicBoolean over = new AtomicBoolean();
+        AtomicBoolean stopped = new AtomicBoolean();
         try (var network = new ThrottledNetwork(BYTES_PER_SECOND)) {
             for (int i = 0; i < 3; i++) {
                 members[i] = "node0" + (i + 1) + "=localhost:" + outside.get(i);
-                network.pass(outside.get(i), inside.get(i));
+                network.forward(outside.get(i), inside.get(i));
             }
             for (int i = 0; i < 3; i++) {
                 nodes.add(RaftNode.builder()
@@ -55,31 +55,31 @@ class SaturatedNetworkTest {
             }
             AtomicInteger acknowledged = new AtomicInteger();
             for (RaftNode node : nodes) {
-                keepSending(node.queue("q", PayloadCodec.bytes()), acknowledged, over);
+                keepSending(node.queue("q", PayloadCodec.bytes()), acknowledged, stopped);
             }
             // A message crosses a link at most twice, so a quarter of the bandwidth is a conservative minimum.
-            int few = (int) (5 * BYTES_PER_SECOND / MESSAGE_BYTES / 4);
-            Duration patience = Duration.ofSeconds(10); // the network has to fill first
+            int minAcks = (int) (5 * BYTES_PER_SECOND / MESSAGE_BYTES / 4);
+            Duration timeout = Duration.ofSeconds(10); // the network has to fill first
             long end = System.nanoTime() + Duration.ofSeconds(SECONDS).toNanos();
             while (System.nanoTime() - end < 0) {
                 int before = acknowledged.get();
-                await().atMost(patience).until(() -> acknowledged.get() - before > few);
-                patience = Duration.ofSeconds(5);
+                await().atMost(timeout).until(() -> acknowledged.get() - before > minAcks);
+                timeout = Duration.ofSeconds(5);
             }
             System.out.println("acknowledged in " + SECONDS + " s: " + acknowledged);
         } finally {
-            over.set(true);
+            stopped.set(true);
             nodes.forEach(RaftNode::close);
         }
     }
 
-    private static void keepSending(RaftQueue<byte[]> queue, AtomicInteger acknowledged, AtomicBoolean over) {
-        Semaphore room = new Semaphore(OUTSTANDING);
+    private static void keepSending(RaftQueue<byte[]> queue, AtomicInteger acknowledged, AtomicBoolean stopped) {
+        Semaphore permits = new Semaphore(OUTSTANDING);
         Thread sender = new Thread(() -> {
-            while (!over.get()) {
-                room.acquireUninterruptibly();
+            while (!stopped.get()) {
+                permits.acquireUninterruptibly();
                 var unused = queue.sendAsync(new byte[MESSAGE_BYTES]).whenComplete((id, failure) -> {
-                    room.release();
+                    permits.release();
                     if (failure == null) {
                         acknowledged.incrementAndGet();
                     }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 class StalledEngineTest {
     private final CountDownLatch stalls = new CountDownLatch(1);
-    private final CountDownLatch goesOn = new CountDownLatch(1);
+    private final CountDownLatch resume = new CountDownLatch(1);
     private RaftNode node;
     private RaftQueue<byte[]> queue;
 
@@ -38,7 +38,7 @@ class StalledEngineTest {
         ((ReplicatedNode) node).backend.onArrival(arrived -> {
             stalls.countDown();
             try {
-                goesOn.await();
+                resume.await();
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -49,17 +49,17 @@ class StalledEngineTest {
 
     @AfterEach
     void close() {
-        goesOn.countDown();
+        resume.countDown();
         node.close();
     }
 
-    private static <V> CompletableFuture<V> inItsThread(Supplier<V> call) {
+    private static <V> CompletableFuture<V> onNewThread(Supplier<V> call) {
         return CompletableFuture.supplyAsync(call, task -> new Thread(task, "caller").start());
     }
 
     @Test
     void aNodeThatSeemsReadyHasTimeToConfirmIt() {
-        var ready = inItsThread(() -> {
+        var ready = onNewThread(() -> {
             try {
                 node.awaitReady(Duration.ZERO);
                 return "ready";
@@ -68,21 +68,21 @@ class StalledEngineTest {
             }
         });
         await().during(Duration.ofMillis(100)).until(() -> !ready.isDone());
-        goesOn.countDown();
+        resume.countDown();
         assertThat(ready).succeedsWithin(Duration.ofSeconds(60));
     }
 
     @Test
-    void everyCallEndsAndWhatIsToldNotToBeAppliedIsNot() {
-        RaftQueue<byte[]> hurried = queue.withTimeout(Duration.ofMillis(300));
+    void callsTimeOutAndAreNotAppliedLater() {
+        RaftQueue<byte[]> shortTimeout = queue.withTimeout(Duration.ofMillis(300));
         List<CompletableFuture<?>> calls = List.of(
-                hurried.sendAsync(new byte[2]),
-                hurried.sendAllAsync(List.of(new byte[3], new byte[4])),
-                hurried.pollAsync(),
-                inItsThread(() -> hurried.send(new byte[5])),
-                inItsThread(hurried::size),
-                inItsThread(hurried::purge),
-                inItsThread(() -> hurried.browse(10)),
+                shortTimeout.sendAsync(new byte[2]),
+                shortTimeout.sendAllAsync(List.of(new byte[3], new byte[4])),
+                shortTimeout.pollAsync(),
+                onNewThread(() -> shortTimeout.send(new byte[5])),
+                onNewThread(shortTimeout::size),
+                onNewThread(shortTimeout::purge),
+                onNewThread(() -> shortTimeout.browse(10)),
                 node.remove("node09", false, Duration.ofMillis(300)));
         await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
         assertThat(calls)
@@ -90,7 +90,7 @@ class StalledEngineTest {
                         .cause()
                         .isInstanceOf(NoLeaderException.class)
                         .hasMessageContaining("its disk is not responding"));
-        goesOn.countDown();
+        resume.countDown();
         assertThat(queue.browse(10))
                 .singleElement()
                 .satisfies(first -> assertThat(first.payload()).hasSize(1));
@@ -98,7 +98,7 @@ class StalledEngineTest {
 
     @Test
     @Tag("slow")
-    void whatIsHandedInMeanwhileIsBounded() throws Exception {
+    void pendingSubmissionsAreBounded() throws Exception {
         byte[] message = new byte[1 << 20];
         List<CompletableFuture<Long>> sends = new ArrayList<>();
         for (int i = 0; i < 400; i++) {
@@ -108,7 +108,7 @@ class StalledEngineTest {
         await().until(last::isCompletedExceptionally);
         assertThatThrownBy(last::join).hasCauseInstanceOf(OverloadedException.class);
         assertThat(sends).anyMatch(send -> !send.isDone());
-        goesOn.countDown();
+        resume.countDown();
         await().until(() -> sends.stream().allMatch(CompletableFuture::isDone));
         assertThat(sends.get(0).join()).isEqualTo(2);
         assertThat(queue.send(message)).isGreaterThan(2);

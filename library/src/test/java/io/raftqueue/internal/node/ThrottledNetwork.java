@@ -14,7 +14,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Forwards loopback ports with a bandwidth limit per connection and direction. */
 final class ThrottledNetwork implements AutoCloseable {
-    private static final int PIECE = 16 << 10;
+    private static final int CHUNK_BYTES = 16 << 10;
 
     private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
     private final long bytesPerSecond;
@@ -28,9 +28,9 @@ final class ThrottledNetwork implements AutoCloseable {
     }
 
     /** Forwards port {@code from} to port {@code to}. */
-    void pass(int from, int to) throws IOException {
+    void forward(int from, int to) throws IOException {
         ServerSocket server = new ServerSocket();
-        server.setReceiveBufferSize(4 * PIECE); // otherwise the kernel buffers seconds of traffic
+        server.setReceiveBufferSize(4 * CHUNK_BYTES); // otherwise the kernel buffers seconds of traffic
         server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), from), 50);
         open.add(server);
         daemon(() -> {
@@ -48,7 +48,7 @@ final class ThrottledNetwork implements AutoCloseable {
             in.setTcpNoDelay(true);
             out.setTcpNoDelay(true);
             out.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), to), 1_000);
-        } catch (IOException nobodyListens) {
+        } catch (IOException connectFailure) {
             in.close();
             return;
         }
@@ -61,7 +61,7 @@ final class ThrottledNetwork implements AutoCloseable {
                 to) {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
-            byte[] buffer = new byte[PIECE];
+            byte[] buffer = new byte[CHUNK_BYTES];
             long free = System.nanoTime();
             for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
                 free = Math.max(free, System.nanoTime()) + n * TimeUnit.SECONDS.toNanos(1) / bytesPerSecond;

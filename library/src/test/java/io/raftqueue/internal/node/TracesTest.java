@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests that a send's trace context propagates with its message, using a real tracer. */
 @Timeout(60)
-class TracesTest extends CallersOfOneNode {
+class TracesTest extends SingleNodeTestBase {
     private static final String ONE = "0af7651916cd43dd8448eb211c80319c";
     private static final String OTHER = "1af7651916cd43dd8448eb211c80319c";
     private static final TextMapGetter<Map<String, String>> GETTER = new TextMapGetter<>() {
@@ -49,13 +49,13 @@ class TracesTest extends CallersOfOneNode {
     @SuppressWarnings("MustBeClosedChecker") // the worker closes it
     void trace() {
         var w3c = W3CTraceContextPropagator.getInstance();
-        lone.node.tracing(new Tracing(
+        fixture.node.tracing(new Tracing(
                 headers -> w3c.inject(Context.current(), headers, Map::put),
                 headers -> w3c.extract(Context.root(), headers, GETTER).makeCurrent()));
     }
 
     /** Runs the work in the given trace. */
-    private static void in(String trace, Runnable work) {
+    private static void inTrace(String trace, Runnable work) {
         var span = SpanContext.create(trace, "b7ad6b7169203331", TraceFlags.getSampled(), TraceState.getDefault());
         try (Scope scope = Span.wrap(span).makeCurrent()) {
             assertThat(scope).isNotNull();
@@ -68,8 +68,8 @@ class TracesTest extends CallersOfOneNode {
     }
 
     @Test
-    void aHandlerAndItsSendsGoOnInTheTraceOfTheirMessage() throws Exception {
-        RaftQueue<String> mails = lone.node.queue("mails", PayloadCodec.string());
+    void handlerAndItsSendsContinueTheTrace() throws Exception {
+        RaftQueue<String> mails = fixture.node.queue("mails", PayloadCodec.string());
         List<String> traces = new CopyOnWriteArrayList<>();
         try (Worker worker = queue.subscribe(1, delivery -> {
             traces.add(current());
@@ -77,7 +77,7 @@ class TracesTest extends CallersOfOneNode {
                 delivery.ack(sends -> sends.send(mails, "shipped"));
             }
         })) {
-            in(ONE, () -> queue.send("a"));
+            inTrace(ONE, () -> queue.send("a"));
             queue.send("without");
             await().until(() -> traces.size() == 2 && worker.running() == 0);
         }
@@ -90,8 +90,8 @@ class TracesTest extends CallersOfOneNode {
     void aRetryWithAKeyMayHaveAnotherTrace() {
         SendOptions keyed = SendOptions.none().key("order-17");
         List<Long> ids = new CopyOnWriteArrayList<>();
-        in(ONE, () -> ids.add(queue.send("a", keyed)));
-        in(OTHER, () -> ids.add(queue.send("a", keyed)));
+        inTrace(ONE, () -> ids.add(queue.send("a", keyed)));
+        inTrace(OTHER, () -> ids.add(queue.send("a", keyed)));
         assertThat(ids).hasSize(2).containsOnly(ids.get(0));
         assertThatThrownBy(() -> queue.send("a", keyed.header("source", "shop")))
                 .isInstanceOf(KeyReusedException.class);
@@ -100,25 +100,27 @@ class TracesTest extends CallersOfOneNode {
     /** Members of an earlier release treat a retry with a different header as a different message. */
     @Test
     void messagesWithKeysHaveNoTraceUntilAllMembersKnowTraces() {
-        lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);
-        in(ONE, () -> {
+        fixture.replica.formatLevel(CommandCodec.LEVEL_5);
+        inTrace(ONE, () -> {
             queue.send("a", SendOptions.none().key("order-17"));
             queue.send("b");
         });
-        assertThat(queue.browse(2)).extracting(each -> each.headers().size()).containsExactly(0, 1);
+        assertThat(queue.browse(2))
+                .extracting(message -> message.headers().size())
+                .containsExactly(0, 1);
     }
 
     /** As with {@code headers.put("tracestate", request.getHeader("tracestate"))}. */
     @Test
     void aHeaderWithoutValueIsLeftOut() {
-        lone.node.tracing(new Tracing(headers -> headers.put("tracestate", null), headers -> () -> {}));
+        fixture.node.tracing(new Tracing(headers -> headers.put("tracestate", null), headers -> () -> {}));
         queue.send("a");
         assertThat(queue.browse(1).get(0).headers()).isEmpty();
     }
 
     @Test
     void aTracerThatFailsStopsNothing() {
-        lone.node.tracing(new Tracing(
+        fixture.node.tracing(new Tracing(
                 headers -> {
                     throw new IllegalStateException("no tracer");
                 },
@@ -131,7 +133,7 @@ class TracesTest extends CallersOfOneNode {
             queue.send("a");
             queue.send("b", SendOptions.none().header("traceparent", "00-" + ONE + "-b7ad6b7169203331-01"));
             await().until(() -> handled.size() == 2 && worker.running() == 0);
-            assertThat(lines.told()).first().asString().contains("without its trace", "no tracer");
+            assertThat(lines.drain()).first().asString().contains("without its trace", "no tracer");
         }
     }
 }

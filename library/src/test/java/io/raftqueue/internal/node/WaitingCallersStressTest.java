@@ -26,15 +26,15 @@ class WaitingCallersStressTest {
     private static final int MESSAGES = 20_000;
 
     private final ConcurrentLinkedQueue<String> received = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean stopped = new AtomicBoolean();
 
     @Test
     void everyMessageReachesExactlyOneCaller() throws Exception {
-        try (var lone = new LoneNode()) {
+        try (var fixture = new SingleNodeFixture()) {
             ExecutorService takers = Executors.newCachedThreadPool();
             List<Future<?>> running = new ArrayList<>();
             List<Thread> interruptible = new ArrayList<>();
-            RaftQueue<String> queue = lone.queue();
+            RaftQueue<String> queue = fixture.queue();
             for (int i = 0; i < 3; i++) {
                 long seed = i;
                 running.add(takers.submit(() -> pollAndCancel(queue, new Random(seed))));
@@ -52,20 +52,20 @@ class WaitingCallersStressTest {
                 queue.sendAll(batch);
                 interruptible.get(random.nextInt(3)).interrupt();
                 if (random.nextInt(50) == 0) {
-                    lone.replica.hold();
-                    lone.replica.heldCommands();
-                    lone.replica.timeOutHeld();
-                    lone.replica.release();
+                    fixture.replica.hold();
+                    fixture.replica.heldCommands();
+                    fixture.replica.timeOutHeld();
+                    fixture.replica.release();
                 }
             }
-            long giveUp = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-            while (received.size() < MESSAGES && System.nanoTime() < giveUp) {
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+            while (received.size() < MESSAGES && System.nanoTime() < deadline) {
                 String message = queue.poll(Duration.ofMillis(10));
                 if (message != null) {
                     received.add(message);
                 }
             }
-            over.set(true);
+            stopped.set(true);
             for (Future<?> task : running) {
                 task.get(60, TimeUnit.SECONDS);
             }
@@ -81,7 +81,7 @@ class WaitingCallersStressTest {
     }
 
     private void takeInterrupted(RaftQueue<String> queue) {
-        while (!over.get()) {
+        while (!stopped.get()) {
             try {
                 received.add(queue.take());
             } catch (InterruptedException expected) {
@@ -91,7 +91,7 @@ class WaitingCallersStressTest {
     }
 
     private void pollForAWhile(RaftQueue<String> queue, Random random) {
-        while (!over.get()) {
+        while (!stopped.get()) {
             try {
                 String message = queue.poll(Duration.ofNanos(random.nextInt(2_000_000)));
                 if (message != null) {
@@ -106,7 +106,7 @@ class WaitingCallersStressTest {
     }
 
     private void pollAndCancel(RaftQueue<String> queue, Random random) {
-        while (!over.get()) {
+        while (!stopped.get()) {
             CompletableFuture<String> poll =
                     random.nextBoolean() ? queue.pollAsync() : queue.pollAsync(Duration.ofMillis(random.nextInt(3)));
             if (random.nextInt(3) == 0) {

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Tests which caller receives which message, and what happens to the messages of cancelled callers. */
-class WaitingCallersTest extends CallersOfOneNode {
+class WaitingCallersTest extends SingleNodeTestBase {
     @Test
     void anEmptyPollWritesNothingToTheLog() {
         assertThat(queue.poll()).isNull();
@@ -34,7 +34,8 @@ class WaitingCallersTest extends CallersOfOneNode {
     /** One entry expires a limited number of messages, so a single take may not reach the message behind them. */
     @Test
     void aPollGetsTheMessageBehindAllThatExpireTogether() {
-        var brief = new SendingCommand.Sending(new MessageBody(new byte[1], "text/plain", Map.of(), 0, null), -1, 1);
+        var brief = new SendingCommand.OutgoingMessage(
+                new MessageBody(new byte[1], "text/plain", Map.of(), 0, null), -1, 1);
         var all = new SendingCommand.SendEach("orders", Collections.nCopies(45_000, brief));
         replica.submit(all, Long.MAX_VALUE, late -> {}).join();
         queue.send("lasts");
@@ -44,7 +45,7 @@ class WaitingCallersTest extends CallersOfOneNode {
 
     @Test
     void aWaitingTakeGetsTheMessageThatArrives() throws Exception {
-        FutureTask<String> taker = LoneNode.onItsOwnThread(queue::take);
+        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
         queue.send("a");
         assertThat(taker.get(60, TimeUnit.SECONDS)).isEqualTo("a");
     }
@@ -53,7 +54,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     void localWaitersAreServedInTheirOrder() {
         List<CompletableFuture<String>> waiters = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            waiters.add(waiting());
+            waiters.add(longPoll());
         }
         for (int i = 0; i < 20; i++) {
             queue.send("m" + i);
@@ -67,7 +68,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     void oneMessageWakesOneOfManyWaiters() {
         List<CompletableFuture<String>> waiters = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            waiters.add(waiting());
+            waiters.add(longPoll());
         }
         queue.send("only");
         assertThat(waiters.get(0).join()).isEqualTo("only");
@@ -77,7 +78,7 @@ class WaitingCallersTest extends CallersOfOneNode {
 
     /** An entry in the log costs far more than a message. */
     @Test
-    void callersGatherWhileOthersAreServed() {
+    void concurrentPollsAreBatched() {
         for (int i = 0; i < 64; i++) {
             queue.send("m" + i);
         }
@@ -102,10 +103,10 @@ class WaitingCallersTest extends CallersOfOneNode {
     }
 
     @Test
-    void theWaitDoesNotBoundTheCommitOfATakeUnderWay() throws Exception {
+    void inFlightTakeOutlivesTheWait() throws Exception {
         queue.send("slow");
         replica.hold();
-        FutureTask<String> poll = LoneNode.onItsOwnThread(() -> queue.poll(Duration.ofMillis(20)));
+        FutureTask<String> poll = SingleNodeFixture.runOnNewThread(() -> queue.poll(Duration.ofMillis(20)));
         await().until(() -> replica.heldCommands() == 1);
         await().pollDelay(Duration.ofMillis(100)).until(() -> !poll.isDone());
         replica.release();
@@ -114,7 +115,7 @@ class WaitingCallersTest extends CallersOfOneNode {
 
     /** A member may lag behind sends that others have acknowledged. */
     @Test
-    void aBatchBringsAlsoWhatThisMemberDoesNotKnowYet() {
+    void batchIncludesMessagesNotYetAppliedLocally() {
         queue.send("known");
         replica.hold();
         String large = "large ".repeat(10);
@@ -130,7 +131,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     /** A batch may return more messages than this member knows of, and reserves memory for them. */
     @Test
     void aBatchLeavesMemoryToTheCallersOfOtherQueues() {
-        RaftQueue<String> other = lone.node.queue("other", PayloadCodec.string());
+        RaftQueue<String> other = fixture.node.queue("other", PayloadCodec.string());
         queue.send("a");
         other.send("b");
         replica.hold();
@@ -144,18 +145,18 @@ class WaitingCallersTest extends CallersOfOneNode {
 
     /** An earlier empty take does not prove that the queue is empty when the wait expires. */
     @Test
-    void whoWaitedInVainIsToldOfTheEndOfHisWait() {
+    void expiredWaitRechecksTheQueue() {
         queue.send("for another member");
         replica.hold();
         var unused = replica.submit(new Command.Take("orders", 1, 0), Long.MAX_VALUE);
         CompletableFuture<String> poll = queue.pollAsync(Duration.ofMillis(300));
         await().until(() -> replica.heldCommands() == 2);
-        replica.holdAnswers();
+        replica.holdResponses();
         replica.release();
         var sent = queue.sendAsync("in time");
         await().pollDelay(Duration.ofMillis(400)).until(() -> queue.size() == 1 && !poll.isDone());
-        replica.startsAgain(); // so this member does not know of it yet
-        replica.releaseAnswers();
+        replica.simulateRestart(); // so this member does not know of it yet
+        replica.releaseResponses();
         assertThat(poll.join()).isEqualTo("in time");
         assertThat(sent.join()).isEqualTo(2);
     }
@@ -177,11 +178,11 @@ class WaitingCallersTest extends CallersOfOneNode {
     }
 
     @Test
-    void whatACancelledPollLeftBehindGoesToAWaiterFirst() {
+    void messageOfCancelledPollGoesToAWaiter() {
         queue.send("first");
         replica.hold();
         CompletableFuture<String> impatient = queue.pollAsync();
-        CompletableFuture<String> patient = waiting();
+        CompletableFuture<String> patient = longPoll();
         await().until(() -> replica.heldCommands() == 1);
         impatient.cancel(false);
         replica.release();
@@ -202,7 +203,7 @@ class WaitingCallersTest extends CallersOfOneNode {
 
     /** A removed node rejects new commands immediately, and can no longer return messages. */
     @Test
-    void aRefusedTakeEndsNobodyForWhomAnotherIsUnderWay() {
+    void rejectedTakeDoesNotFailCallersOfAnInFlightTake() {
         queue.send("first");
         queue.send("second");
         replica.hold();
@@ -219,7 +220,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     void aWaiterOutlivesATakeOfUnknownOutcome() {
         queue.send("late");
         replica.hold();
-        CompletableFuture<String> waiter = waiting();
+        CompletableFuture<String> waiter = longPoll();
         await().until(() -> replica.heldCommands() == 1);
         replica.timeOutHeld();
         assertThat(replica.heldCommands()).isEqualTo(1);
@@ -229,11 +230,11 @@ class WaitingCallersTest extends CallersOfOneNode {
     }
 
     @Test
-    void aWaiterWhoseAnswerIsLostIsToldSoAndTheOthersGoOn() {
+    void lostResponseFailsOnlyItsWaiter() {
         queue.send("perhaps gone");
         replica.hold();
-        CompletableFuture<String> first = waiting();
-        CompletableFuture<String> second = waiting();
+        CompletableFuture<String> first = longPoll();
+        CompletableFuture<String> second = longPoll();
         await().until(() -> replica.heldCommands() == 1);
         replica.loseHeld();
         assertThatThrownBy(first::join).hasCauseInstanceOf(OutcomeUnknownException.class);
@@ -242,11 +243,11 @@ class WaitingCallersTest extends CallersOfOneNode {
     }
 
     @Test
-    void whoCameAfterALostTakeWasBegunGoesOn() {
+    void laterWaiterSurvivesALostTake() {
         queue.sendAll(List.of("first", "second"));
         replica.hold();
-        CompletableFuture<String> early = waiting();
-        CompletableFuture<String> late = waiting();
+        CompletableFuture<String> early = longPoll();
+        CompletableFuture<String> late = longPoll();
         await().until(() -> replica.heldCommands() == 2);
         early.cancel(false);
         replica.loseHeld();
@@ -258,7 +259,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     void waitersOutliveATimeWithoutALeader() {
         queue.send("patience");
         replica.leaderless(true);
-        CompletableFuture<String> waiter = waiting();
+        CompletableFuture<String> waiter = longPoll();
         await().pollDelay(Duration.ofMillis(150)).until(() -> !waiter.isDone());
         replica.leaderless(false);
         assertThat(waiter.join()).isEqualTo("patience");
@@ -280,7 +281,7 @@ class WaitingCallersTest extends CallersOfOneNode {
     }
 
     @Test
-    void theCallThatFailedStandsInTheTrace() {
+    void stackTraceIncludesTheCaller() {
         replica.leaderless(true);
         assertThatThrownBy(queue::poll)
                 .satisfies(e -> assertThat(e.getSuppressed()[0].getStackTrace())

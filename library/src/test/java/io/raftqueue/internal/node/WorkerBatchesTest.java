@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests batch handlers: each message is settled as the handler decided. */
 @Timeout(60)
-class WorkerBatchesTest extends CallersOfOneNode {
+class WorkerBatchesTest extends SingleNodeTestBase {
     private static final WorkerOptions ONE = WorkerOptions.of(1);
     private static final Duration LONG = Duration.ofMinutes(10);
 
@@ -39,7 +39,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
     }
 
     private void awaitAcked(int count) {
-        await().until(() -> lone.node.queueStats("orders").acked() == count);
+        await().until(() -> fixture.node.queueStats("orders").acked() == count);
     }
 
     @Test
@@ -62,7 +62,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
     }
 
     @Test
-    void whatAHandlerSettledBeforeItThrewIsNotTouched() {
+    void settlementsBeforeAnExceptionAreKept() {
         queue.configure(settings -> settings.retryDelay(Duration.ZERO));
         queue.sendAll(List.of("a", "b", "c", "d"));
         List<HandlerFailure> failures = new CopyOnWriteArrayList<>();
@@ -74,17 +74,17 @@ class WorkerBatchesTest extends CallersOfOneNode {
                         messages.all().get(1).reject("no such customer");
                         throw new IllegalStateException("database");
                     }
-                    messages.forEach(each -> assertThat(each.deliveryCount()).isEqualTo(2));
+                    messages.forEach(item -> assertThat(item.deliveryCount()).isEqualTo(2));
                 })) {
             awaitAcked(3);
             await().until(() -> worker.running() == 0);
-            assertThat(lines.told())
+            assertThat(lines.drain())
                     .containsExactly(
                             "WARN delivery 1 of message 3 of queue orders (and 1 more of its batch) failed: the"
                                     + " message is delivered again at once");
         }
         assertThat(handled).containsExactly(List.of("a", "b", "c", "d"), List.of("c", "d"));
-        assertThat(failures).extracting(each -> each.delivery().id()).containsExactly(3L, 4L);
+        assertThat(failures).extracting(item -> item.delivery().id()).containsExactly(3L, 4L);
         assertThat(queue.deadLetters().browse(9)).hasSize(1);
     }
 
@@ -95,10 +95,10 @@ class WorkerBatchesTest extends CallersOfOneNode {
         queue.send("bad");
         queue.sendAll(Collections.nCopies(10, "good"));
         AtomicInteger running = new AtomicInteger();
-        AtomicInteger most = new AtomicInteger();
+        AtomicInteger maxRunning = new AtomicInteger();
         WorkerOptions options = WorkerOptions.of(2).executor(task -> new Thread(task).start());
         try (Worker worker = queue.subscribe(options, 100, Duration.ZERO, messages -> {
-            most.accumulateAndGet(running.incrementAndGet(), Math::max);
+            maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
             try {
                 if (payloads(messages).contains("bad")) {
                     throw new IllegalStateException("no such customer");
@@ -110,20 +110,20 @@ class WorkerBatchesTest extends CallersOfOneNode {
             awaitAcked(20);
             await().until(() -> queue.deadLetters().size() == 1 && worker.running() == 0);
         }
-        assertThat(most).hasValueLessThanOrEqualTo(2);
+        assertThat(maxRunning).hasValueLessThanOrEqualTo(2);
     }
 
     @Test
-    void aBatchWaitsUntilItIsFullOrItsTimeIsOver() {
+    void batchWaitsUntilFullOrTimeout() {
         try (Worker worker = queue.subscribe(ONE, 3, LONG, messages -> handled.add(payloads(messages)))) {
             queue.send("a");
-            await().until(() -> lone.node.queueStats("orders").leased() == 1);
+            await().until(() -> fixture.node.queueStats("orders").leased() == 1);
             queue.send("b");
-            await().until(() -> lone.node.queueStats("orders").leased() == 2);
+            await().until(() -> fixture.node.queueStats("orders").leased() == 2);
             assertThat(handled).isEmpty();
             queue.sendAll(List.of("c", "d"));
             awaitAcked(3);
-            await().until(() -> lone.node.queueStats("orders").leased() == 1);
+            await().until(() -> fixture.node.queueStats("orders").leased() == 1);
             worker.pause();
             await().until(() -> worker.running() == 0);
             assertThat(queue.poll()).isEqualTo("d");
@@ -139,27 +139,27 @@ class WorkerBatchesTest extends CallersOfOneNode {
 
     /** The fill time can expire at any moment, even between checking whether to start and requesting more messages. */
     @Test
-    void aBatchBeginsWheneverItsTimeEnds() {
+    void batchStartsWheneverItsFillTimeExpires() {
         for (int i = 0; i < 600; i++) {
-            var begun = new CompletableFuture<Void>();
+            var started = new CompletableFuture<Void>();
             queue.send("a");
-            try (Worker worker = queue.subscribe(ONE, 3, Duration.ofNanos(50L * i), batch -> begun.complete(null))) {
-                assertThat(begun).succeedsWithin(Duration.ofSeconds(20));
+            try (Worker worker = queue.subscribe(ONE, 3, Duration.ofNanos(50L * i), batch -> started.complete(null))) {
+                assertThat(started).succeedsWithin(Duration.ofSeconds(20));
                 assertThat(worker.isPaused()).isFalse();
             }
         }
     }
 
     @Test
-    void whatWasDoneIsSaidThoughSayingItFailed() {
+    void failedAckIsRetried() {
         queue.sendAll(List.of("a", "b", "c"));
-        CountDownLatch begun = new CountDownLatch(1);
+        CountDownLatch started = new CountDownLatch(1);
         try (Worker worker = queue.subscribe(ONE, 10, Duration.ZERO, messages -> {
             replica.leaderless(true);
             var unused = messages.all().get(1).ackAsync();
-            begun.countDown();
+            started.countDown();
         })) {
-            await().until(() -> begun.getCount() == 0 && worker.running() == 0); // the settlement is being retried
+            await().until(() -> started.getCount() == 0 && worker.running() == 0); // the settlement is being retried
             replica.leaderless(false);
             awaitAcked(3);
         }
@@ -175,12 +175,12 @@ class WorkerBatchesTest extends CallersOfOneNode {
         try (Worker worker = queue.subscribe(two, 750, Duration.ofSeconds(5), messages -> {
             both.countDown();
             both.await();
-            long begun = System.nanoTime();
+            long started = System.nanoTime();
             await().pollInterval(Duration.ofMillis(20)).until(() -> {
                 messages.all().stream()
-                        .filter(each -> each.leaseRemaining().isZero())
+                        .filter(item -> item.leaseRemaining().isZero())
                         .forEach(ended::add);
-                return System.nanoTime() - begun > 1_500_000_000L;
+                return System.nanoTime() - started > 1_500_000_000L;
             });
         })) {
             awaitAcked(1_500);
@@ -191,8 +191,8 @@ class WorkerBatchesTest extends CallersOfOneNode {
 
     /** Otherwise a thousand maximum-size messages could exhaust the heap. */
     @Test
-    void aBatchHasNoMoreBytesThanOneLeaseBrings() {
-        try (LoneNode large = new LoneNode(64 << 20, 1 << 20)) {
+    void batchIsLimitedToTheBytesOfOneLease() {
+        try (SingleNodeFixture large = new SingleNodeFixture(64 << 20, 1 << 20)) {
             RaftQueue<String> files = large.queue();
             Duration fill = Duration.ofMillis(500);
             try (Worker worker = files.subscribe(ONE, 100, fill, messages -> handled.add(payloads(messages)))) {
@@ -206,7 +206,7 @@ class WorkerBatchesTest extends CallersOfOneNode {
     }
 
     @Test
-    void badSizesAreRefused() {
+    void invalidSizesAreRejected() {
         assertThatThrownBy(() -> queue.subscribe(ONE, 1_001, Duration.ZERO, messages -> {}))
                 .hasMessage("max is 1001: it must be 1 to 1000");
         assertThatThrownBy(() -> queue.subscribe(ONE, 10, Duration.ofHours(1), messages -> {}))

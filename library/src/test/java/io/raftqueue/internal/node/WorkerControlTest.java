@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests pausing, resuming and resizing a worker. */
 @Timeout(60)
-class WorkerControlTest extends CallersOfOneNode {
+class WorkerControlTest extends SingleNodeTestBase {
     private final List<String> handled = new CopyOnWriteArrayList<>();
-    private final Semaphore goOn = new Semaphore(0);
+    private final Semaphore proceed = new Semaphore(0);
 
     private int leased() {
-        return (int) lone.node.queueStats("orders").leased();
+        return (int) fixture.node.queueStats("orders").leased();
     }
 
     private void awaitAcked(int count) {
-        await().until(() -> lone.node.queueStats("orders").acked() == count);
+        await().until(() -> fixture.node.queueStats("orders").acked() == count);
     }
 
     @Test
-    void aPausedWorkerFinishesWhatRunsAndGivesBackTheRest() throws Exception {
+    void pauseFinishesRunningHandlersAndReleasesTheRest() throws Exception {
         queue.sendAll(List.of("a", "b", "c", "d"));
         List<Runnable> noThread = new CopyOnWriteArrayList<>();
         WorkerOptions options = WorkerOptions.of(3).executor(task -> {
@@ -43,14 +43,14 @@ class WorkerControlTest extends CallersOfOneNode {
             }
         });
         try (Worker worker = queue.subscribe(options, delivery -> {
-            goOn.acquire();
+            proceed.acquire();
             handled.add(delivery.payload());
         })) {
             await().until(() -> noThread.size() == 2);
             worker.pause();
             await().until(() -> leased() == 1 && worker.running() == 1);
             assertThat(worker.isPaused()).isTrue();
-            goOn.release();
+            proceed.release();
             awaitAcked(1);
             noThread.forEach(Runnable::run); // their messages have been released
             assertThat(handled).containsExactly("first", "a");
@@ -69,8 +69,8 @@ class WorkerControlTest extends CallersOfOneNode {
         })) {
             for (int round = 1; round <= 100; round++) {
                 var sent = queue.sendAllAsync(Collections.nCopies(8, "m"));
-                long begun = System.nanoTime();
-                while (System.nanoTime() - begun < round % 20 * 10_000) {
+                long startNanos = System.nanoTime();
+                while (System.nanoTime() - startNanos < round % 20 * 10_000) {
                     Thread.onSpinWait();
                 }
                 worker.pause();
@@ -88,22 +88,22 @@ class WorkerControlTest extends CallersOfOneNode {
     }
 
     @Test
-    void aWorkerHandlesAsManyAsItWasToldLast() throws Exception {
+    void resizeChangesConcurrency() throws Exception {
         try (Worker worker = queue.subscribe(4, delivery -> {
-            goOn.acquire();
+            proceed.acquire();
             handled.add(delivery.payload());
         })) {
             worker.resize(2); // while it waits for four
             queue.sendAll(Collections.nCopies(20, "m"));
             await().until(() -> leased() == 2);
             worker.resize(6);
-            await().until(() -> leased() == 6 && goOn.getQueueLength() == 6);
+            await().until(() -> leased() == 6 && proceed.getQueueLength() == 6);
             worker.resize(1);
             assertThat(worker.concurrency()).isEqualTo(1);
-            goOn.release(5);
+            proceed.release(5);
             awaitAcked(5); // none of them was interrupted
             await().during(Duration.ofMillis(100)).until(() -> leased() == 1);
-            goOn.release(15);
+            proceed.release(15);
             awaitAcked(20);
             assertThatThrownBy(() -> worker.resize(0)).hasMessage("concurrency is 0: it must be 1 to 1000");
         }

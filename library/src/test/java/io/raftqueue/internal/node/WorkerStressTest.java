@@ -22,21 +22,21 @@ import org.junit.jupiter.api.Test;
  * be completed exactly once, and no slot may leak.
  */
 @Tag("campaign")
-class WorkerStressTest extends CallersOfOneNode {
+class WorkerStressTest extends SingleNodeTestBase {
     private static final int ROUNDS = Integer.getInteger("workers.rounds", 30);
     private static final int MESSAGES = 300;
 
     private final Map<String, AtomicInteger> done = new ConcurrentHashMap<>();
     private final AtomicInteger running = new AtomicInteger();
     private final AtomicInteger tooMany = new AtomicInteger();
-    private volatile int most;
+    private volatile int maxConcurrency;
 
     private void done(Delivery<String> delivery) {
         done.computeIfAbsent(delivery.payload(), none -> new AtomicInteger()).incrementAndGet();
     }
 
     private void handle(Deliveries<String> messages) {
-        if (running.incrementAndGet() > most) {
+        if (running.incrementAndGet() > maxConcurrency) {
             tooMany.incrementAndGet();
         }
         try {
@@ -70,7 +70,7 @@ class WorkerStressTest extends CallersOfOneNode {
         queue.configure(settings -> settings.retryDelay(Duration.ZERO).maxDeliveries(0));
         var random = new Random(Long.getLong("workers.seed", 7));
         for (int round = 0; round < ROUNDS; round++) {
-            most = 8;
+            maxConcurrency = 8;
             Worker worker = subscribe(random);
             for (int i = 0; i < MESSAGES; i++) {
                 var unused = queue.sendAsync(round + "-" + i);
@@ -83,9 +83,9 @@ class WorkerStressTest extends CallersOfOneNode {
             try (Worker last = subscribe(random)) {
                 long sent = MESSAGES * (round + 1L);
                 await().atMost(Duration.ofSeconds(60))
-                        .until(() -> lone.node.queueStats("orders").acked() == sent && last.running() == 0);
+                        .until(() -> fixture.node.queueStats("orders").acked() == sent && last.running() == 0);
             }
-            assertThat(lone.node.queueStats("orders").leased()).isZero();
+            assertThat(fixture.node.queueStats("orders").leased()).isZero();
         }
         assertThat(done).hasSize(ROUNDS * MESSAGES);
         assertThat(done.values()).allMatch(times -> times.get() == 1);
@@ -99,7 +99,7 @@ class WorkerStressTest extends CallersOfOneNode {
         }
         return random.nextInt(4) == 0
                 ? queue.subscribe(
-                        options, delivery -> handle(leases().together(List.of((LeasedMessage<String>) delivery))))
+                        options, delivery -> handle(leases().asBatch(List.of((LeasedMessage<String>) delivery))))
                 : queue.subscribe(
                         options, 1 + random.nextInt(40), Duration.ofMillis(random.nextInt(3) * 5L), this::handle);
     }

@@ -12,7 +12,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.node.LoneNode.Way;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
@@ -52,25 +52,25 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests single-message handlers and the redelivery of unfinished messages. */
 @Timeout(180)
 @ParameterizedClass
-@EnumSource(Way.class)
+@EnumSource(AccessMode.class)
 class WorkerTest {
     /** The minimum lease. */
     private static final Duration LEASE = Duration.ofSeconds(1);
 
-    private final Way way;
-    private final LoneNode lone;
+    private final AccessMode mode;
+    private final SingleNodeFixture fixture;
     private final RaftQueue<String> queue;
     private final Set<String> handled = ConcurrentHashMap.newKeySet();
 
-    WorkerTest(Way way) {
-        this.way = way;
-        lone = new LoneNode(way, 1 << 20, 1_000);
-        queue = lone.queue();
+    WorkerTest(AccessMode mode) {
+        this.mode = mode;
+        fixture = new SingleNodeFixture(mode, 1 << 20, 1_000);
+        queue = fixture.queue();
     }
 
     @AfterEach
     void close() {
-        lone.close();
+        fixture.close();
     }
 
     private static List<String> messages(int count) {
@@ -95,10 +95,10 @@ class WorkerTest {
     }
 
     @Test
-    void whatAHandlerReturnsFromIsDone() {
+    void normalReturnAcks() {
         queue.sendAll(messages(100));
         try (Worker worker = queue.subscribe(4, delivery -> handled.add(delivery.payload()))) {
-            await().until(() -> lone.node.queueStats("orders").acked() == 100);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 100);
             assertThat(handled).hasSize(100);
             await().until(() -> worker.running() == 0);
         }
@@ -107,13 +107,13 @@ class WorkerTest {
     @Test
     void noMoreAreLeasedThanHandlersAreFree() throws Exception {
         queue.sendAll(messages(10));
-        CountDownLatch goOn = new CountDownLatch(1);
-        try (Worker worker = queue.subscribe(3, delivery -> goOn.await())) {
+        CountDownLatch proceed = new CountDownLatch(1);
+        try (Worker worker = queue.subscribe(3, delivery -> proceed.await())) {
             await().until(() -> worker.running() == 3);
-            assertThat(lone.node.queueStats("orders").leased()).isEqualTo(3);
+            assertThat(fixture.node.queueStats("orders").leased()).isEqualTo(3);
             assertThat(queue.poll()).isEqualTo("m3");
-            goOn.countDown();
-            await().until(() -> lone.node.queueStats("orders").acked() == 9);
+            proceed.countDown();
+            await().until(() -> fixture.node.queueStats("orders").acked() == 9);
         }
     }
 
@@ -123,20 +123,20 @@ class WorkerTest {
         queue.sendAll(messages(2));
         Worker worker = queue.subscribe(1, delivery -> {
             if (handled.isEmpty()) {
-                lone.replica.hold();
+                fixture.replica.hold();
             }
             handled.add(delivery.payload());
         });
         try (worker) {
-            await("an ack and a lease").until(() -> lone.replica.heldCommands() == 2);
-            lone.replica.release();
-            await().until(() -> lone.node.queueStats("orders").acked() == 2);
+            await("an ack and a lease").until(() -> fixture.replica.heldCommands() == 2);
+            fixture.replica.release();
+            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
         }
     }
 
     @Test
     void anIdleWorkerHasNoThread() {
-        RaftQueue<String> seldom = lone.queue("seldom", PayloadCodec.string());
+        RaftQueue<String> seldom = fixture.queue("seldom", PayloadCodec.string());
         try (Worker worker = seldom.subscribe(
                 8, delivery -> handled.add(Thread.currentThread().getName()))) {
             assertThat(threads("seldom-handler")).isEmpty();
@@ -150,12 +150,12 @@ class WorkerTest {
     private static List<String> threads(String name) {
         return Thread.getAllStackTraces().keySet().stream()
                 .map(Thread::getName)
-                .filter(each -> each.contains(name))
+                .filter(item -> item.contains(name))
                 .toList();
     }
 
     @Test
-    void whatThrowsComesAgainWithItsError() {
+    void exceptionCausesRedelivery() {
         queue.configure(settings -> settings.retryDelay(Duration.ZERO).maxDeliveries(3));
         queue.send("poison");
         AtomicInteger tries = new AtomicInteger();
@@ -174,28 +174,28 @@ class WorkerTest {
     void closingTheNodeLosesNothingAndLeavesNoLeaseBehind() throws Exception {
         queue.sendAll(messages(50));
         CountDownLatch running = new CountDownLatch(8);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         queue.subscribe(8, delivery -> {
             running.countDown();
-            goOn.await();
+            proceed.await();
             handled.add(delivery.payload());
         });
         running.await();
-        FutureTask<Void> closing = LoneNode.onItsOwnThread(() -> {
-            lone.close();
+        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+            fixture.close();
             return null;
         });
         await().during(Duration.ofMillis(100)).until(() -> !closing.isDone());
-        goOn.countDown();
+        proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
         assertThat(handled).hasSize(8);
-        assertThat(lone.replica.figures("orders").deliveries().acked()).isEqualTo(8);
-        assertThat(lone.replica.figures("orders").depth()).isEqualTo(42);
-        assertThat(lone.replica.figures("orders").deliveries().leased()).isZero();
+        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(8);
+        assertThat(fixture.replica.queueStats("orders").depth()).isEqualTo(42);
+        assertThat(fixture.replica.queueStats("orders").deliveries().leased()).isZero();
     }
 
     @Test
-    void aHandlerThatDoesNotEndIsInterruptedAndItsMessageComesAgain() throws Exception {
+    void stuckHandlerIsInterruptedAndItsMessageRedelivered() throws Exception {
         queue.send("slow");
         CountDownLatch running = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(1);
@@ -211,7 +211,7 @@ class WorkerTest {
         worker.close();
         interrupted.await();
         assertThat(queue.inspect(Set.of(MessageState.LEASED), 0, 1)).hasSize(1);
-        lone.replica.passTime(Duration.ofMinutes(1));
+        fixture.replica.advanceTime(Duration.ofMinutes(1));
         assertThat(queue.poll()).isEqualTo("slow");
     }
 
@@ -221,20 +221,20 @@ class WorkerTest {
         queue.send("slow");
         Duration forever = ChronoUnit.FOREVER.getDuration();
         CompletableFuture<Delivery<String>> running = new CompletableFuture<>();
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         Worker worker = queue.subscribe(WorkerOptions.of(1).maxRun(forever).drain(forever), delivery -> {
             running.complete(delivery);
-            goOn.await();
+            proceed.await();
         });
         Delivery<String> delivery = running.get(5, TimeUnit.SECONDS);
         try {
             await().during(Duration.ofMillis(1_500))
                     .until(() -> !delivery.leaseRemaining().isZero());
         } finally {
-            goOn.countDown(); // closing waits for the handler
+            proceed.countDown(); // closing waits for the handler
         }
         worker.close();
-        assertThat(lone.replica.figures("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     @Test
@@ -242,47 +242,47 @@ class WorkerTest {
         queue.sendAll(messages(3));
         CountDownLatch closed = new CountDownLatch(1);
         Worker[] worker = new Worker[1];
-        CountDownLatch there = new CountDownLatch(1);
+        CountDownLatch subscribed = new CountDownLatch(1);
         worker[0] = queue.subscribe(1, delivery -> {
-            there.await();
+            subscribed.await();
             worker[0].close();
             closed.countDown();
         });
-        there.countDown();
+        subscribed.countDown();
         assertThat(closed.await(60, TimeUnit.SECONDS)).isTrue();
-        await().until(() -> lone.node.queueStats("orders").acked() == 1);
-        assertThat(lone.node.queueStats("orders").depth()).isEqualTo(2);
+        await().until(() -> fixture.node.queueStats("orders").acked() == 1);
+        assertThat(fixture.node.queueStats("orders").depth()).isEqualTo(2);
     }
 
     @Test
     void aNodeWaitsForTheHandlerThatHasClosedItsWorker() throws Exception {
         queue.send("last");
-        CountDownLatch there = new CountDownLatch(1);
+        CountDownLatch subscribed = new CountDownLatch(1);
         CountDownLatch closed = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         Worker[] worker = new Worker[1];
         worker[0] = queue.subscribe(1, delivery -> {
-            there.await();
+            subscribed.await();
             worker[0].close();
             closed.countDown();
-            goOn.await();
+            proceed.await();
         });
-        there.countDown();
+        subscribed.countDown();
         closed.await();
-        CompletableFuture<Void> closing = CompletableFuture.runAsync(lone.own()::close);
+        CompletableFuture<Void> closing = CompletableFuture.runAsync(fixture.owner()::close);
         await().during(Duration.ofMillis(300)).until(() -> !closing.isDone());
-        goOn.countDown();
+        proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
-        assertThat(lone.replica.figures("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     @Test
-    void anExecutorThatRefusesIsAskedAgainAfterAWhile() {
+    void rejectedExecutionIsRetriedWithBackoff() {
         queue.send("patience");
-        List<Long> asked = new CopyOnWriteArrayList<>();
+        List<Long> requestedAt = new CopyOnWriteArrayList<>();
         WorkerOptions options = WorkerOptions.of(1).executor(task -> {
-            asked.add(System.nanoTime());
-            if (asked.size() < 4) {
+            requestedAt.add(System.nanoTime());
+            if (requestedAt.size() < 4) {
                 throw new RejectedExecutionException("all threads are busy");
             }
             new Thread(task).start();
@@ -292,27 +292,28 @@ class WorkerTest {
                     assertThat(delivery.deliveryCount()).isEqualTo(1);
                     handled.add(delivery.payload());
                 })) {
-            await().until(() -> lone.node.queueStats("orders").acked() == 1);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
             await().until(() -> worker.running() == 0);
-            assertThat(lines.told())
+            assertThat(lines.drain())
                     .singleElement()
                     .asString()
                     .startsWith("WARN no thread for a worker of queue orders")
                     .contains("or lower its concurrency");
         }
         assertThat(handled).containsExactly("patience");
-        assertThat(TimeUnit.NANOSECONDS.toMillis(asked.get(3) - asked.get(0))).isGreaterThan(300);
+        assertThat(TimeUnit.NANOSECONDS.toMillis(requestedAt.get(3) - requestedAt.get(0)))
+                .isGreaterThan(300);
     }
 
     @Test
     void workersWaitUntilAllMembersKnowLeases() {
-        way.needsMember("a client requires that all members support its commands");
-        lone.replica.formatLevel(1);
+        mode.assumeMember("a client requires that all members support its commands");
+        fixture.replica.formatLevel(1);
         queue.send("early");
         try (Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()))) {
             assertThat(worker.running()).isZero();
-            lone.replica.formatLevel(CommandCodec.SECOND_LEVEL);
-            await().until(() -> lone.node.queueStats("orders").acked() == 1);
+            fixture.replica.formatLevel(CommandCodec.LEVEL_5);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
         }
     }
 
@@ -327,18 +328,18 @@ class WorkerTest {
             closed.countDown();
         });
         await().until(() -> closed.getCount() == 0);
-        await().until(() -> lone.node.queueStats("orders").acked() == 2);
+        await().until(() -> fixture.node.queueStats("orders").acked() == 2);
     }
 
     @Test
     void handlersOfTwoWorkersMayCloseAtTheSameTime() throws Exception {
         WorkerOptions patient = WorkerOptions.of(1).drain(Duration.ofMinutes(3));
-        RaftQueue<String> other = lone.queue("mails", PayloadCodec.string());
+        RaftQueue<String> other = fixture.queue("mails", PayloadCodec.string());
         for (RaftQueue<String> second :
                 List.of(other, queue)) { // in the first round each handler closes the other's queue
             CyclicBarrier both = new CyclicBarrier(2);
             CountDownLatch closed = new CountDownLatch(2);
-            RaftQueue<String> one = lone.queue();
+            RaftQueue<String> one = fixture.queue();
             RaftQueue<String> two = second == queue ? one : second;
             one.subscribe(patient, delivery -> closeTogether(both, two, closed));
             two.subscribe(patient, delivery -> closeTogether(both, one, closed));
@@ -346,8 +347,8 @@ class WorkerTest {
             two.send("b");
             assertThat(closed.await(60, TimeUnit.SECONDS)).isTrue();
         }
-        await().until(() -> lone.node.queueStats("orders").acked() == 3
-                && lone.node.queueStats("mails").acked() == 1);
+        await().until(() -> fixture.node.queueStats("orders").acked() == 3
+                && fixture.node.queueStats("mails").acked() == 1);
     }
 
     private static void closeTogether(CyclicBarrier both, RaftQueue<String> queue, CountDownLatch closed)
@@ -358,17 +359,17 @@ class WorkerTest {
     }
 
     @Test
-    void whatWasDoneIsSaidHoweverLongThereIsNoLeader() {
+    void ackIsRetriedUntilThereIsALeader() {
         queue.configure(settings -> settings.lease(LEASE));
         queue.send("done");
         try (Worker worker = queue.subscribe(1, delivery -> {
-            lone.replica.leaderless(true);
+            fixture.replica.leaderless(true);
             outlastItsLease(delivery);
             handled.add(delivery.payload());
         })) {
             await().until(() -> worker.running() == 0 && !handled.isEmpty()); // the settlement is being retried
-            lone.replica.leaderless(false);
-            await().until(() -> lone.node.queueStats("orders").acked() == 1);
+            fixture.replica.leaderless(false);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
             await().until(() -> worker.running() == 0);
         }
     }
@@ -376,9 +377,9 @@ class WorkerTest {
     @Test
     void theShortestLeaseLastsAsLongAsItsHandler() throws Exception {
         queue.configure(settings -> settings.lease(LEASE));
-        BlockingQueue<Delivery<String>> begun = new LinkedBlockingQueue<>();
+        BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
         try (Worker worker = queue.subscribe(10, delivery -> {
-            begun.add(delivery);
+            started.add(delivery);
             boolean once = outlastItsLease(delivery);
             boolean twice = outlastItsLease(delivery);
             if (once && twice) {
@@ -387,30 +388,30 @@ class WorkerTest {
         })) {
             for (String message : messages(10)) { // at varying times between two of the worker's lease checks
                 queue.send(message);
-                Delivery<String> last = begun.take();
+                Delivery<String> last = started.take();
                 await().until(() -> last.leaseRemaining().toMillis() < 900);
             }
-            await().until(() -> lone.node.queueStats("orders").acked() == 10);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 10);
             assertThat(worker.running()).isLessThanOrEqualTo(10);
         }
         assertThat(handled).hasSize(10);
     }
 
     @Test
-    void aLeaseThatCameAfterItsTimeIsExtended() throws Exception {
+    void lateLeaseIsExtended() throws Exception {
         queue.configure(settings -> settings.lease(LEASE));
         queue.send("late");
-        lone.replica.hold();
+        fixture.replica.hold();
         try (Worker worker = queue.subscribe(1, delivery -> {
             await().until(() -> !delivery.leaseRemaining().isZero());
             handled.add(delivery.payload());
         })) {
-            await().until(() -> lone.replica.heldCommands() == 1);
-            long asked = System.nanoTime();
-            await().until(() -> System.nanoTime() - asked > LEASE.toNanos());
-            lone.replica.release();
+            await().until(() -> fixture.replica.heldCommands() == 1);
+            long requestedAt = System.nanoTime();
+            await().until(() -> System.nanoTime() - requestedAt > LEASE.toNanos());
+            fixture.replica.release();
             await().until(() ->
-                    worker.running() == 0 && lone.node.queueStats("orders").acked() == 1);
+                    worker.running() == 0 && fixture.node.queueStats("orders").acked() == 1);
         }
         assertThat(handled).containsExactly("late");
     }
@@ -425,7 +426,7 @@ class WorkerTest {
                 handled.add(delivery.payload());
             }
         })) {
-            await().until(() -> lone.node.queueStats("orders").acked() == 2);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
             assertThat(worker.running()).isLessThanOrEqualTo(1);
         } finally {
             one.shutdown();
@@ -434,25 +435,25 @@ class WorkerTest {
     }
 
     @Test
-    void leasesLastThoughTheQueueWasMadeAnewBetweenThem() {
+    void leasesAreExtendedAfterTheQueueIsRecreated() {
         queue.configure(settings -> settings.lease(LEASE));
         queue.send("before");
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         try (Worker worker = queue.subscribe(2, delivery -> {
             if (delivery.payload().equals("before")) {
-                goOn.await();
+                proceed.await();
                 return;
             }
             if (outlastItsLease(delivery)) {
                 handled.add(delivery.payload());
             }
-            goOn.countDown();
+            proceed.countDown();
         })) {
             await().until(() -> worker.running() == 1);
-            lone.node.deleteQueue("orders").join();
+            fixture.node.deleteQueue("orders").join();
             queue.configure(settings -> settings.lease(LEASE));
             queue.send("after");
-            await().until(() -> goOn.getCount() == 0);
+            await().until(() -> proceed.getCount() == 0);
         }
         assertThat(handled).containsExactly("after");
     }
@@ -484,8 +485,8 @@ class WorkerTest {
                 }
             });
             var sent = queue.sendAsync("m" + round);
-            long begun = System.nanoTime();
-            while (System.nanoTime() - begun < round % 200 * 1_000) {
+            long started = System.nanoTime();
+            while (System.nanoTime() - started < round % 200 * 1_000) {
                 Thread.onSpinWait();
             }
             worker.close();
@@ -493,11 +494,11 @@ class WorkerTest {
             sent.join();
         }
         assertThat(late).hasValue(0);
-        await().until(() -> lone.node.queueStats("orders").leased() == 0);
+        await().until(() -> fixture.node.queueStats("orders").leased() == 0);
     }
 
     @Test
-    void workersThatDoNotEndTakeTheTimeOfOne() throws Exception {
+    void workersDrainConcurrently() throws Exception {
         queue.sendAll(messages(4));
         CountDownLatch running = new CountDownLatch(4);
         for (int i = 0; i < 4; i++) {
@@ -507,47 +508,47 @@ class WorkerTest {
             });
         }
         running.await();
-        long begun = System.nanoTime();
+        long started = System.nanoTime();
         queue.close();
-        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun)).isBetween(1_900L, 7_500L);
+        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started)).isBetween(1_900L, 7_500L);
     }
 
     @Test
     void aLeaseThatIsLostIsNotExtendedAgainAndAgain() {
         queue.configure(settings -> settings.lease(LEASE));
         queue.send("a");
-        CountDownLatch goOn = new CountDownLatch(1);
-        try (Worker worker = queue.subscribe(1, delivery -> goOn.await())) {
+        CountDownLatch proceed = new CountDownLatch(1);
+        try (Worker worker = queue.subscribe(1, delivery -> proceed.await())) {
             await().until(() -> worker.running() == 1);
-            lone.node.deleteQueue("orders").join();
+            fixture.node.deleteQueue("orders").join();
             AtomicLong before = new AtomicLong();
             await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(5)).until(() -> {
-                long now = lone.node.status().appliedIndex();
+                long now = fixture.node.status().appliedIndex();
                 return before.getAndSet(now) == now;
             });
-            goOn.countDown();
+            proceed.countDown();
         }
     }
 
     @Test
-    void nobodySubscribesWhileTheNodeOrTheQueueCloses() throws Exception {
-        for (AutoCloseable each : List.of(queue, lone.own())) {
-            RaftQueue<String> its = each == queue ? queue : lone.queue();
+    void subscribeIsRejectedWhileClosing() throws Exception {
+        for (AutoCloseable item : List.of(queue, fixture.owner())) {
+            RaftQueue<String> handle = item == queue ? queue : fixture.queue();
             CountDownLatch running = new CountDownLatch(1);
-            CountDownLatch goOn = new CountDownLatch(1);
-            its.send("slow");
-            its.subscribe(1, delivery -> {
+            CountDownLatch proceed = new CountDownLatch(1);
+            handle.send("slow");
+            handle.subscribe(1, delivery -> {
                 running.countDown();
-                goOn.await();
+                proceed.await();
             });
             running.await();
-            FutureTask<Void> closing = LoneNode.onItsOwnThread(() -> {
-                each.close();
+            FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+                item.close();
                 return null;
             });
-            awaitClosing(its);
+            awaitClosing(handle);
             assertThat(closing.isDone()).isFalse();
-            goOn.countDown();
+            proceed.countDown();
             closing.get(60, TimeUnit.SECONDS);
         }
     }
@@ -556,40 +557,40 @@ class WorkerTest {
     void aHandlerDoesNotWaitForTheNodeThatWaitsForIt() throws Exception {
         queue.send("last");
         CountDownLatch running = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         Worker worker = queue.subscribe(1, delivery -> {
             running.countDown();
-            goOn.await();
-            lone.own().close();
+            proceed.await();
+            fixture.owner().close();
         });
         running.await();
-        FutureTask<Void> closing = LoneNode.onItsOwnThread(() -> {
-            lone.own().close();
+        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
+            fixture.owner().close();
             return null;
         });
         awaitClosing(queue);
-        goOn.countDown();
+        proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
         assertThat(worker.running()).isZero();
-        assertThat(lone.replica.figures("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     /** Runs {@code task} while the node can create no thread for reading messages and passing them on. */
     private void withoutThreads(Runnable task) throws ReflectiveOperationException {
         Field field = NodeThreads.class.getDeclaredField("readers");
         field.setAccessible(true);
-        var readers = (ThreadPoolExecutor) field.get(lone.own().threads);
-        ThreadFactory able = readers.getThreadFactory();
+        var readers = (ThreadPoolExecutor) field.get(fixture.owner().threads);
+        ThreadFactory original = readers.getThreadFactory();
         readers.setThreadFactory(none -> {
             throw new OutOfMemoryError("unable to create native thread");
         });
         task.run();
-        lone.replica.heldCommands(); // waits for the engine's pending tasks
-        readers.setThreadFactory(able);
+        fixture.replica.heldCommands(); // waits for the engine's pending tasks
+        readers.setThreadFactory(original);
     }
 
     @Test
-    void aWorkerGoesOnAfterAMomentWithoutThreads() throws Exception {
+    void workerRecoversFromThreadCreationFailure() throws Exception {
         try (Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()))) {
             withoutThreads(() -> queue.send("a"));
             queue.send("b");
@@ -600,7 +601,7 @@ class WorkerTest {
 
     /** The second message is not cached, so a reader thread is needed. */
     @Test
-    void callersAreServedAfterAMomentWithoutThreads() throws Exception {
+    void pollRecoversFromThreadCreationFailure() throws Exception {
         queue.sendAll(List.of("a", "b", "c"));
         assertThat(queue.poll()).isEqualTo("a");
         withoutThreads(() -> queue.pollAsync(Duration.ofHours(1)));
@@ -609,32 +610,32 @@ class WorkerTest {
     }
 
     @Test
-    void whoWaitsForAWorkerWaitsForItsLastHandler() throws Exception {
+    void joinWaitsForTheLastHandler() throws Exception {
         queue.send("last");
         CountDownLatch closed = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch proceed = new CountDownLatch(1);
         CompletableFuture<Worker> worker = new CompletableFuture<>();
         worker.complete(queue.subscribe(1, delivery -> {
             worker.join().close();
             closed.countDown();
-            goOn.await();
+            proceed.await();
         }));
-        FutureTask<Void> waits = LoneNode.onItsOwnThread(() -> {
+        FutureTask<Void> waits = SingleNodeFixture.runOnNewThread(() -> {
             worker.join().join();
             return null;
         });
         closed.await();
         await().during(Duration.ofMillis(100)).until(() -> !waits.isDone());
-        goOn.countDown();
+        proceed.countDown();
         waits.get(60, TimeUnit.SECONDS);
-        assertThat(lone.replica.figures("orders").deliveries().acked()).isEqualTo(1);
+        assertThat(fixture.replica.queueStats("orders").deliveries().acked()).isEqualTo(1);
     }
 
     @Test
-    void whoWaitsForAWorkerHearsThatTheNodeFailed() {
-        way.needsMember("a client fails over to another node");
+    void joinReportsNodeFailure() {
+        mode.assumeMember("a client fails over to another node");
         try (Worker worker = queue.subscribe(1, delivery -> {})) {
-            lone.replica.fail(new IllegalStateException("disk"));
+            fixture.replica.fail(new IllegalStateException("disk"));
             assertThatThrownBy(worker::join)
                     .isInstanceOf(NodeFailedException.class)
                     .hasMessageContaining("disk");
@@ -643,16 +644,16 @@ class WorkerTest {
 
     /** Sends SIGTERM while the program is joining its worker. */
     @Test
-    void aProgramThatIsToldToStopFinishesWhatItHandles(@TempDir Path directory) throws Exception {
-        way.needsMember("the program has a node of its own");
-        Path said = directory.resolve("said");
-        Process program = program(Waiting.class, said);
+    void sigtermDrainsRunningHandlers(@TempDir Path directory) throws Exception {
+        mode.assumeMember("the program has a node of its own");
+        Path output = directory.resolve("said");
+        Process program = program(Waiting.class, output);
         try {
             await().atMost(Duration.ofSeconds(60))
-                    .until(() -> Files.readString(said).contains("begins"));
+                    .until(() -> Files.readString(output).contains("begins"));
             program.destroy();
             assertThat(program.waitFor(60, TimeUnit.SECONDS)).isTrue();
-            assertThat(Files.readString(said)).contains("ends", "acknowledged 1");
+            assertThat(Files.readString(output)).contains("ends", "acknowledged 1");
         } finally {
             program.destroyForcibly();
         }
@@ -660,17 +661,20 @@ class WorkerTest {
 
     static final class Waiting {
         public static void main(String[] arguments) throws InterruptedException {
-            var lone = new LoneNode();
-            lone.queue().send("a");
-            try (RaftQueue<String> queue = lone.queue();
+            var fixture = new SingleNodeFixture();
+            fixture.queue().send("a");
+            try (RaftQueue<String> queue = fixture.queue();
                     Worker worker = queue.subscribe(1, delivery -> {
                         System.out.println("begins");
                         TimeUnit.SECONDS.sleep(1);
                         System.out.println("ends");
                     })) {
-                lone.own()
+                fixture.owner()
                         .whenClosed(() -> System.out.println("acknowledged "
-                                + lone.replica.figures("orders").deliveries().acked()));
+                                + fixture.replica
+                                        .queueStats("orders")
+                                        .deliveries()
+                                        .acked()));
                 worker.join();
             }
         }
@@ -679,35 +683,35 @@ class WorkerTest {
     /** A handler that exits the JVM never returns. Programs close their node in a shutdown hook, as Spring does. */
     @Test
     void aHandlerMayEndTheProgram(@TempDir Path directory) throws Exception {
-        way.needsMember("the program has a node of its own");
-        Path said = directory.resolve("said");
-        Process program = program(Exiting.class, said);
+        mode.assumeMember("the program has a node of its own");
+        Path output = directory.resolve("said");
+        Process program = program(Exiting.class, output);
         try {
             assertThat(program.waitFor(60, TimeUnit.SECONDS)).isTrue();
-            assertThat(program.exitValue()).as(Files.readString(said)).isEqualTo(7);
+            assertThat(program.exitValue()).as(Files.readString(output)).isEqualTo(7);
         } finally {
             program.destroyForcibly();
         }
     }
 
-    private static Process program(Class<?> main, Path said) throws IOException {
+    private static Process program(Class<?> main, Path output) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
                         main.getName())
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(output.toFile())
                 .start();
     }
 
     static final class Exiting {
         public static void main(String[] arguments) {
-            var lone = new LoneNode();
-            Runtime.getRuntime().addShutdownHook(new Thread(lone::close));
-            lone.queue().send("a");
+            var fixture = new SingleNodeFixture();
+            Runtime.getRuntime().addShutdownHook(new Thread(fixture::close));
+            fixture.queue().send("a");
             WorkerOptions patient = WorkerOptions.of(1).drain(Duration.ofMinutes(3));
-            lone.queue().subscribe(patient, delivery -> System.exit(7));
+            fixture.queue().subscribe(patient, delivery -> System.exit(7));
             new CompletableFuture<Void>().join();
         }
     }

@@ -32,15 +32,15 @@ class BacklogTest {
             state.apply(serial, serial, new CommandBatch(new UUID(0, 1), 1, serial, commands), Changes.NONE);
         }
 
-        assertThat(state.figures("orders").depth()).isEqualTo(TEN_MILLION);
-        assertThat(state.figures("orders").bytes()).isEqualTo(100L * TEN_MILLION);
+        assertThat(state.stats("orders").depth()).isEqualTo(TEN_MILLION);
+        assertThat(state.stats("orders").bytes()).isEqualTo(100L * TEN_MILLION);
         assertThat(state.snapshot().length).isLessThan(EIGHT_KILOBYTES);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
     @Test
     @Tag("slow")
-    void sizesAndTimesOfAllKindsFitInAFewKilobytesToo() {
+    void mixedSizesAndTimesFitInAFewKilobytes() {
         QueueState state = new QueueState();
         Random random = new Random(42);
         long bytes = 0;
@@ -57,54 +57,55 @@ class BacklogTest {
             state.apply(serial, serial, new CommandBatch(new UUID(0, 1), 1, serial, commands), Changes.NONE);
         }
 
-        assertThat(state.figures("orders").bytes()).isEqualTo(bytes);
+        assertThat(state.stats("orders").bytes()).isEqualTo(bytes);
         assertThat(state.snapshot().length).isLessThan(EIGHT_KILOBYTES);
     }
 
     @Test
-    void whileFewWaitEverythingIsExact() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
-        ArrayDeque<long[]> plain = new ArrayDeque<>();
+    void shortBacklogIsExact() {
+        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+        ArrayDeque<long[]> reference = new ArrayDeque<>();
         Random random = new Random(7);
         for (int i = 0; i < 100_000; i++) {
-            if (random.nextBoolean() && plain.size() < Backlog.MAX_STRETCHES) {
+            if (random.nextBoolean() && reference.size() < Backlog.MAX_BUCKETS) {
                 long[] message = {random.nextInt(1_000), random.nextInt()};
-                plain.add(message);
+                reference.add(message);
                 backlog.add(message[0], message[1], false);
-            } else if (!plain.isEmpty()) {
-                plain.remove();
+            } else if (!reference.isEmpty()) {
+                reference.remove();
                 backlog.remove(1);
             }
-            assertThat(backlog.messages()).isEqualTo(plain.size());
+            assertThat(backlog.messages()).isEqualTo(reference.size());
             assertThat(backlog.bytes())
-                    .isEqualTo(plain.stream().mapToLong(m -> m[0]).sum());
-            assertThat(backlog.oldestSentAt()).isEqualTo(plain.isEmpty() ? 0 : plain.peek()[1]);
+                    .isEqualTo(reference.stream().mapToLong(m -> m[0]).sum());
+            assertThat(backlog.oldestSentAt())
+                    .isEqualTo(reference.isEmpty() ? 0 : reference.peek()[1]);
         }
     }
 
     @Test
-    void whenManyWaitBytesAndTimesAreNearTheTruthAllTheWayDown() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
-        ArrayDeque<long[]> plain = new ArrayDeque<>();
+    void longBacklogStaysAccurateWhileDraining() {
+        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+        ArrayDeque<long[]> reference = new ArrayDeque<>();
         Random random = new Random(8);
-        long truth = 0;
+        long exactBytes = 0;
         long sum = 0;
         for (int i = 0; i < 1_000_000; i++) {
             long[] message = {random.nextInt(1_000), 10L * i};
-            plain.add(message);
+            reference.add(message);
             backlog.add(message[0], message[1], false);
-            truth += message[0];
+            exactBytes += message[0];
         }
-        sum = truth;
-        while (plain.size() > 1) {
-            int count = Math.min(plain.size(), 1 + random.nextInt(5_000));
+        sum = exactBytes;
+        while (reference.size() > 1) {
+            int count = Math.min(reference.size(), 1 + random.nextInt(5_000));
             for (int i = 0; i < count; i++) {
-                truth -= plain.remove()[0];
+                exactBytes -= reference.remove()[0];
             }
             backlog.remove(count);
-            assertThat(backlog.bytes()).isCloseTo(truth, within(sum / Backlog.MAX_STRETCHES));
-            if (!plain.isEmpty()) {
-                assertThat(backlog.oldestSentAt()).isCloseTo(plain.peek()[1], within(100L));
+            assertThat(backlog.bytes()).isCloseTo(exactBytes, within(sum / Backlog.MAX_BUCKETS));
+            if (!reference.isEmpty()) {
+                assertThat(backlog.oldestSentAt()).isCloseTo(reference.peek()[1], within(100L));
             }
         }
         backlog.remove(backlog.messages());
@@ -112,8 +113,8 @@ class BacklogTest {
     }
 
     @Test
-    void aQueueThatWasLongOnceIsExactAgainAfterItHasDrained() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
+    void backlogIsExactAgainAfterDraining() {
+        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
         for (int i = 0; i < 1_000_000; i++) {
             backlog.add(i % 2 == 0 ? 10 : 1_000, i, false);
         }
@@ -131,54 +132,54 @@ class BacklogTest {
      * With tiny and huge messages mixed, a byte limit holds to within 1/64, however many messages have passed through.
      */
     @Test
-    void aLimitHoldsWhateverTheSizes() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
-        ArrayDeque<Integer> plain = new ArrayDeque<>();
+    void byteLimitHoldsForMixedSizes() {
+        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+        ArrayDeque<Integer> reference = new ArrayDeque<>();
         Random random = new Random(9);
         long limit = 50_000_000;
-        long truth = 0;
-        int fullest = 0;
+        long exactBytes = 0;
+        int peak = 0;
         for (int i = 0; i < 300_000; i++) {
             int size = (int) Math.pow(10, random.nextDouble() * 6);
             boolean filling = i / 20_000 % 2 == 0;
             if (random.nextInt(10) < (filling ? 9 : 2)) {
                 if (size <= limit - backlog.bytes()) {
-                    plain.add(size);
+                    reference.add(size);
                     backlog.add(size, i, false);
-                    truth += size;
+                    exactBytes += size;
                 }
-            } else if (!plain.isEmpty()) {
-                truth -= plain.remove();
+            } else if (!reference.isEmpty()) {
+                exactBytes -= reference.remove();
                 backlog.remove(1);
             }
-            fullest = Math.max(fullest, plain.size());
-            assertThat(Math.abs(backlog.bytes() - truth))
-                    .as("after step %d, with %d waiting", i, plain.size())
+            peak = Math.max(peak, reference.size());
+            assertThat(Math.abs(backlog.bytes() - exactBytes))
+                    .as("after step %d, with %d waiting", i, reference.size())
                     .isLessThanOrEqualTo(limit / Backlog.BYTE_SHARE);
         }
-        assertThat(fullest).as("peak backlog").isGreaterThan(4 * Backlog.MAX_STRETCHES);
+        assertThat(peak).as("peak backlog").isGreaterThan(4 * Backlog.MAX_BUCKETS);
     }
 
     @Test
-    void whatIsTakenWithinSomeBytesNeverHasMore() {
-        Backlog backlog = new Backlog(CommandCodec.LEVEL, new StretchBudget());
-        ArrayDeque<Integer> plain = new ArrayDeque<>();
+    void byteBoundedTakeNeverExceedsItsBound() {
+        Backlog backlog = new Backlog(CommandCodec.LEVEL, new BucketBudget());
+        ArrayDeque<Integer> reference = new ArrayDeque<>();
         Random random = new Random(10);
         long takes = 0;
         for (int i = 0; i < 20_000; i++) {
             int size = random.nextInt(50) == 0 ? random.nextInt(1_000_000) : random.nextInt(100);
-            plain.add(size);
+            reference.add(size);
             backlog.add(size, i, false);
         }
-        while (!plain.isEmpty()) {
-            long most = 1_000_000 + random.nextInt(7_000_000);
-            long count = backlog.within(1_000, most);
+        while (!reference.isEmpty()) {
+            long maxBytes = 1_000_000 + random.nextInt(7_000_000);
+            long count = backlog.countFitting(1_000, maxBytes);
             long bytes = 0;
             for (int i = 0; i < count; i++) {
-                bytes += plain.remove();
+                bytes += reference.remove();
             }
             assertThat(count).isBetween(1L, 1_000L);
-            assertThat(bytes).isLessThanOrEqualTo(most);
+            assertThat(bytes).isLessThanOrEqualTo(maxBytes);
             backlog.remove(count);
             takes++;
         }

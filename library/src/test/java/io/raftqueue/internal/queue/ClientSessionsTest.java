@@ -19,13 +19,13 @@ class ClientSessionsTest {
     private long index;
 
     @Test
-    void theSessionThatWasNotUsedForLongestIsForgotten() {
-        for (long session = 1; session <= ClientSessions.MOST; session++) {
+    void leastRecentlyUsedSessionIsEvicted() {
+        for (long session = 1; session <= ClientSessions.MAX_SESSIONS; session++) {
             assertThat(send(session, 1, 0)).isInstanceOf(Result.Sent.class);
         }
         Result first = send(1, 1, 0); // a retry counts as use
 
-        assertThat(send(ClientSessions.MOST + 1L, 1, 0)).isInstanceOf(Result.Sent.class);
+        assertThat(send(ClientSessions.MAX_SESSIONS + 1L, 1, 0)).isInstanceOf(Result.Sent.class);
 
         assertThat(send(1, 1, 0)).isEqualTo(first);
         assertThat(send(2, 2, 0)).isEqualTo(new Result.Refused(Result.Refusal.NO_SUCH_SESSION));
@@ -34,12 +34,12 @@ class ClientSessionsTest {
 
     /** The cache must be bounded, and a retry whose result was evicted must not be applied again. */
     @Test
-    void oldLongAnswersAreForgottenButNotWhatWasApplied() {
-        int each = 1_000;
-        List<SendingCommand.Sending> keyed = LongStream.range(0, each)
-                .mapToObj(key -> new SendingCommand.Sending(message("k" + key), -1, -1))
+    void evictedResultsAreNotReapplied() {
+        int keysPerSend = 1_000;
+        List<SendingCommand.OutgoingMessage> keyed = LongStream.range(0, keysPerSend)
+                .mapToObj(key -> new SendingCommand.OutgoingMessage(message("k" + key), -1, -1))
                 .toList();
-        long sessions = ClientSessions.MOST_NUMBERS / each + 1L;
+        long sessions = ClientSessions.MAX_WEIGHT / keysPerSend + 1L;
         for (long session = 1; session <= sessions; session++) {
             assertThat(apply(new ClientCommand(session, 1, 0, new SendingCommand.SendEach("q", keyed))))
                     .isInstanceOf(Result.SentEach.class);
@@ -54,18 +54,18 @@ class ClientSessionsTest {
 
     /** Deep nesting must not overflow the stack of the decoding thread. */
     @Test
-    void aCommandOfAClientHasNoOtherInIt() {
+    void nestedClientCommandsAreRejected() {
         WireWriter out = new WireWriter(1 << 20);
         out.putByte(CommandCodec.LEVEL).putUuid(NODE).putVarint(1).putVarint(1).putVarint(0);
-        out.putVarint(1).putByte(CommandTag.OF_CLIENT.number).putString("q");
+        out.putVarint(1).putByte(CommandTag.CLIENT_COMMAND.number).putString("q");
         for (int i = 0; i < 200_000; i++) {
-            out.putVarint(1).putVarint(1).putVarint(0).putByte(CommandTag.OF_CLIENT.number);
+            out.putVarint(1).putVarint(1).putVarint(0).putByte(CommandTag.CLIENT_COMMAND.number);
         }
         assertThatThrownBy(() -> CommandCodec.decode(out.toByteArray())).isInstanceOf(MalformedBytesException.class);
     }
 
-    private Result send(long session, long request, int place) {
-        return apply(new ClientCommand(session, request, place, new Command.Send("q", message(null))));
+    private Result send(long session, long request, int position) {
+        return apply(new ClientCommand(session, request, position, new Command.Send("q", message(null))));
     }
 
     private Result apply(Command command) {

@@ -18,7 +18,7 @@ class CommandCodecTest {
     private static final UUID NODE = new UUID(1, 2);
 
     @Test
-    void everyCommandComesBackAsItWent() {
+    void everyCommandRoundTrips() {
         CommandBatch batch = batch(
                 new Command.Send("default", message("a")),
                 new Command.Send("default", message("")),
@@ -33,16 +33,16 @@ class CommandCodecTest {
 
     /** Large commands keep their messages encoded, both when encoding and when decoding. */
     @Test
-    void aCommandIsTheSameWhetherItsMessagesAreBytesOrObjects() {
+    void encodedAndDecodedMessagesAreEquivalent() {
         var plain = new EncodedMessages.Collector();
         var keyed = new EncodedMessages.Collector();
-        List<SendingCommand.Sending> all = new ArrayList<>();
+        List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            plain.add(new SendingCommand.Sending(message("p" + i), -1, -1));
-            all.add(new SendingCommand.Sending(rich("r" + i), i % 2 == 0 ? -1 : i, 1_000));
+            plain.add(new SendingCommand.OutgoingMessage(message("p" + i), -1, -1));
+            all.add(new SendingCommand.OutgoingMessage(rich("r" + i), i % 2 == 0 ? -1 : i, 1_000));
             keyed.add(all.get(i));
         }
-        CommandBatch bytes = batch(new Command.Take("q", 1), plain.to("q"), keyed.to("r"));
+        CommandBatch bytes = batch(new Command.Take("q", 1), plain.toCommand("q"), keyed.toCommand("r"));
         CommandBatch objects = batch(
                 new Command.Take("q", 1),
                 new Command.SendAll(
@@ -57,7 +57,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void aMessageIsFoundByItsSlotAlone() {
+    void messageCanBeReadBySlot() {
         byte[] bytes = CommandCodec.encode(batch(
                 new Command.Send("q", message("a")),
                 new Command.Take("q", 1),
@@ -92,7 +92,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void aMessageStandsAloneInTheSameBytesAsInABatch() {
+    void messageEncodingIsTheSameAloneAndInABatch() {
         byte[] alone = MessageCodec.encode(rich("payload"));
         byte[] batch = CommandCodec.encode(batch(new Command.Send("q", rich("payload"))));
 
@@ -102,7 +102,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void aSmallMessageCostsSixteenBytesBesideItsPayload() {
+    void smallMessageHasAtMostSixteenBytesOfOverhead() {
         Command send = new Command.Send("default", message("x".repeat(100)));
         int one = CommandCodec.encodedSize(batch(send));
         int two = CommandCodec.encodedSize(batch(send, send));
@@ -111,7 +111,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void aBatchOverTheLimitIsNotWritten() {
+    void oversizedBatchIsRejected() {
         MessageBody big = new MessageBody(new byte[33 << 20], "application/octet-stream", Map.of(), 0, null);
 
         assertThatThrownBy(() -> CommandCodec.encode(batch(new Command.SendAll("q", List.of(big, big)))))
@@ -120,7 +120,7 @@ class CommandCodecTest {
     }
 
     @Test
-    void whatNoMemberMayProposeIsNoCommand() {
+    void invalidCommandsCannotBeConstructed() {
         assertThatThrownBy(() -> new Command.Take("q", 0)).hasMessageContaining("asks for 0 messages");
         assertThatThrownBy(() -> new Command.SendAll("q", List.of())).hasMessageContaining("no message");
         assertThatThrownBy(() -> new Command.Configure("q", -1, 0)).hasMessageContaining("must be from 0 to");
@@ -132,12 +132,13 @@ class CommandCodecTest {
 
     /** Otherwise every member would create the queue and then be unable to read its own snapshots. */
     @Test
-    void aNameThatNoQueueMayHaveIsNeitherSubmittedNorRead() {
+    void invalidQueueNameIsRejectedOnSubmitAndDecode() {
         var delivery = new DeliveryCommand.Delivery(1, 1);
-        List<Command> wrong = List.of(
+        List<Command> invalid = List.of(
                 new Command.Purge("a b"),
-                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.To("a b", message("x")))));
-        for (Command command : wrong) {
+                new SendingCommand.AckAndSend(
+                        "q", 1, delivery, List.of(new SendingCommand.TargetedSend("a b", message("x")))));
+        for (Command command : invalid) {
             assertThatThrownBy(command::checkNames).hasMessageContaining("queue name \"a b\"");
             assertThatThrownBy(() -> CommandCodec.decode(CommandCodec.encode(batch(command))))
                     .isInstanceOf(MalformedBytesException.class);

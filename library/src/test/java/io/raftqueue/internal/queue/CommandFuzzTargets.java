@@ -47,7 +47,7 @@ public final class CommandFuzzTargets {
     /** Decodes and re-encodes a batch. */
     static byte[] batch(byte[] bytes) {
         byte[] written = CommandCodec.encode(CommandCodec.decode(bytes));
-        written[0] = InterimLevels.has(bytes[0]) ? bytes[0] : written[0]; // interim levels are read as level 5
+        written[0] = InterimLevels.isInterim(bytes[0]) ? bytes[0] : written[0]; // interim levels are read as level 5
         return written;
     }
 }

@@ -50,7 +50,7 @@ class CommandFuzzTest {
     }
 
     @Test
-    void batchesOfRandomCommandsComeBackAsTheyWent() {
+    void randomBatchesRoundTrip() {
         for (long seed = 0; seed < 3_000; seed++) {
             CommandBatch batch = batch(new Random(seed));
             byte[] bytes = CommandCodec.encode(batch);
@@ -63,16 +63,16 @@ class CommandFuzzTest {
         }
     }
 
-    private static void fuzz(java.util.function.Function<Random, byte[]> valid, UnaryOperator<byte[]> readAndWrite) {
+    private static void fuzz(java.util.function.Function<Random, byte[]> valid, UnaryOperator<byte[]> roundTrip) {
         int read = 0;
         for (long seed = 0; seed < ROUNDS; seed++) {
             Random random = new Random(seed);
             byte[] bytes = random.nextInt(8) == 0 ? noise(random) : Mutations.mutated(valid.apply(random), random);
             try {
-                byte[] again = readAndWrite.apply(bytes);
+                byte[] reencoded = roundTrip.apply(bytes);
                 read++;
-                if (!Arrays.equals(again, bytes)) {
-                    fail("seed %d: %s was read, but is written as %s", seed, hex(bytes), hex(again));
+                if (!Arrays.equals(reencoded, bytes)) {
+                    fail("seed %d: %s was read, but is written as %s", seed, hex(bytes), hex(reencoded));
                 }
             } catch (MalformedBytesException e) {
                 if (e.offset() < 0 || e.offset() > bytes.length) {
@@ -162,10 +162,10 @@ class CommandFuzzTest {
     }
 
     private static String text(Random random) {
-        String[] pieces = {"a", "Z", "0", " ", "ä", "€", "\uFFFD", "😀", "\u0000", "\n"};
+        String[] fragments = {"a", "Z", "0", " ", "ä", "€", "\uFFFD", "😀", "\u0000", "\n"};
         StringBuilder text = new StringBuilder();
         for (int i = random.nextInt(6); i > 0; i--) {
-            text.append(pieces[random.nextInt(pieces.length)]);
+            text.append(fragments[random.nextInt(fragments.length)]);
         }
         return text.toString();
     }

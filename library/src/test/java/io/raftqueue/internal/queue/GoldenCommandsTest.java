@@ -3,10 +3,10 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.Ending;
+import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.SendingCommand.Sending;
-import io.raftqueue.internal.queue.SendingCommand.To;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -23,7 +23,7 @@ class GoldenCommandsTest {
 
     private final GoldenBytes results = new GoldenBytes("/golden/results-v1.txt");
     /** The newest released level, to which nothing may be added. */
-    private static final int LEVEL_OUT = 5;
+    private static final int RELEASED_LEVEL = 5;
 
     private final GoldenBytes messages = new GoldenBytes("/golden/messages-v1.txt");
 
@@ -53,7 +53,7 @@ class GoldenCommandsTest {
     }
 
     @Test
-    void commandsOfLaterLevelsKeepTheirBytes() {
+    void level5CommandsKeepTheirBytes() {
         Map<String, CommandBatch> batches = new TreeMap<>();
         batches.put("purge", batch(5, new Command.Purge("orders")));
         batches.put(
@@ -80,9 +80,9 @@ class GoldenCommandsTest {
                 "nack",
                 batch(
                         5,
-                        new DeliveryCommand.Nack("orders", 5, deliveries, Ending.RETRY, -1, hi()),
-                        new DeliveryCommand.Nack("orders", 5, deliveries, Ending.RELEASE, 0, null),
-                        new DeliveryCommand.Nack("orders", 5, deliveries, Ending.REJECT, 1_000, null)));
+                        new DeliveryCommand.Nack("orders", 5, deliveries, NackType.RETRY, -1, hi()),
+                        new DeliveryCommand.Nack("orders", 5, deliveries, NackType.RELEASE, 0, null),
+                        new DeliveryCommand.Nack("orders", 5, deliveries, NackType.REJECT, 1_000, null)));
         batches.put("extend", batch(5, new DeliveryCommand.Extend("orders", 5, deliveries, 60_000)));
         batches.put("requeue", batch(5, new DeliveryCommand.Requeue("orders", 300, 1)));
         batches.put("delete", batch(5, new DeliveryCommand.Delete("orders", 300)));
@@ -96,13 +96,14 @@ class GoldenCommandsTest {
                 batch(
                         5,
                         new SendingCommand.SendEach(
-                                "orders", List.of(new Sending(hi(), -1, 0), new Sending(empty(), 1_000, -1)))));
+                                "orders",
+                                List.of(new OutgoingMessage(hi(), -1, 0), new OutgoingMessage(empty(), 1_000, -1)))));
         batches.put(
                 "ack-and-send",
                 batch(
                         5,
                         new SendingCommand.AckAndSend(
-                                "orders", 5, new Delivery(300, 77), List.of(new To("mails", hi())))));
+                                "orders", 5, new Delivery(300, 77), List.of(new TargetedSend("mails", hi())))));
 
         batches.put(
                 "ack-and-send-timed",
@@ -113,14 +114,14 @@ class GoldenCommandsTest {
                                 5,
                                 new Delivery(300, 77),
                                 List.of(
-                                        new To("mails", new Sending(hi(), 1_000, -1)),
-                                        new To("bills", new Sending(hi(), -1, 0))))));
+                                        new TargetedSend("mails", new OutgoingMessage(hi(), 1_000, -1)),
+                                        new TargetedSend("bills", new OutgoingMessage(hi(), -1, 0))))));
 
         assertPinned("/golden/commands-v5.txt", batches);
     }
 
     @Test
-    void commandsOfTheThirdReleaseKeepTheirBytes() {
+    void level6CommandsKeepTheirBytes() {
         Map<String, CommandBatch> batches = new TreeMap<>();
         batches.put("delete-dead", batch(6, new DeliveryCommand.Delete("orders", 300, true)));
         List<Delivery> deliveries = List.of(new Delivery(300, 77), new Delivery(7, 78));
@@ -135,13 +136,16 @@ class GoldenCommandsTest {
                                 7,
                                 1,
                                 new SendingCommand.AckAndSend(
-                                        "orders", 5, new Delivery(300, 77), List.of(new To("mails", hi()))))));
+                                        "orders",
+                                        5,
+                                        new Delivery(300, 77),
+                                        List.of(new TargetedSend("mails", hi()))))));
         assertPinned("/golden/commands-v6.txt", batches);
     }
 
     /** The second release may have written such a batch: see {@link InterimLevels}. */
     @Test
-    void aBatchOfAnInterimLevelIsReadAsOneOfTheNextLevel() {
+    void interimLevelBatchIsReadAsLevel5() {
         byte[] written = new GoldenBytes("/golden/commands-v5.txt").bytes("lease");
         CommandBatch batch = CommandCodec.decode(written);
         written[0] = 2;
@@ -177,10 +181,10 @@ class GoldenCommandsTest {
      * therefore belongs to an unreleased level.
      */
     @Test
-    void aLevelThatIsOutGetsNothingNew() {
-        assertThat(Stream.of(CommandTag.values()).map(tag -> tag.level).filter(level -> level <= LEVEL_OUT))
+    void releasedLevelsAreFrozen() {
+        assertThat(Stream.of(CommandTag.values()).map(tag -> tag.level).filter(level -> level <= RELEASED_LEVEL))
                 .hasSize(21);
-        assertThat(Stream.of(Setting.values()).map(Setting::level).filter(level -> level <= LEVEL_OUT))
+        assertThat(Stream.of(Setting.values()).map(Setting::level).filter(level -> level <= RELEASED_LEVEL))
                 .hasSize(11);
     }
 

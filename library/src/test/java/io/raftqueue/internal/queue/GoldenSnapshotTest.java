@@ -26,7 +26,7 @@ class GoldenSnapshotTest {
     }
 
     @Test
-    void aStateWithEverythingInItKeepsItsBytes() {
+    void level1StateKeepsItsBytes() {
         QueueState state = new QueueState();
         state.advance(2, 2_000);
         state.retainSessions(Set.of(TWO, ONE));
@@ -50,7 +50,7 @@ class GoldenSnapshotTest {
     }
 
     @Test
-    void aStateOfTheSecondReleaseKeepsItsBytes() {
+    void level5StateKeepsItsBytes() {
         QueueState state = new QueueState();
         state.advance(2, 2_000);
         state.retainSessions(Set.of(ONE));
@@ -67,7 +67,7 @@ class GoldenSnapshotTest {
                         "orders",
                         1,
                         List.of(new DeliveryCommand.Delivery(2, 6)),
-                        DeliveryCommand.Ending.RETRY,
+                        DeliveryCommand.NackType.RETRY,
                         5_000,
                         message(4, 7_000)),
                 new DeliveryCommand.Lease("orders", 1, 0, 60_000, 0));
@@ -76,7 +76,7 @@ class GoldenSnapshotTest {
     }
 
     @Test
-    void aQueueOfTheFirstReleaseKeepsItsBytes() {
+    void upgradedLevel1QueueKeepsItsBytes() {
         QueueState state = new QueueState();
         apply(state, 1, 3, new Command.SendAll("q", List.of(message(5, 4_000), message(7, 4_001))));
         apply(state, 5, 4, new Command.Purge("none"));
@@ -100,13 +100,14 @@ class GoldenSnapshotTest {
                         "q",
                         1,
                         new DeliveryCommand.Delivery(2, 7),
-                        List.of(new SendingCommand.To("q", new SendingCommand.Sending(message(1, 8_000), -1, -1)))));
+                        List.of(new SendingCommand.TargetedSend(
+                                "q", new SendingCommand.OutgoingMessage(message(1, 8_000), -1, -1)))));
 
         assertPinned("v5", "settled", state);
     }
 
     @Test
-    void whatTakenMessagesHadKeepsItsBytes() {
+    void recentTakesKeepTheirBytes() {
         QueueState state = new QueueState();
         apply(state, 5, 3, new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 60_000L)));
         apply(state, 5, 4, new Command.SendAll("q", List.of(message(5, 4_000), message(5, 4_000))));
@@ -117,13 +118,13 @@ class GoldenSnapshotTest {
     }
 
     @Test
-    void aStateOfTheThirdReleaseKeepsItsBytes() {
+    void level6StateKeepsItsBytes() {
         QueueState state = new QueueState();
         MessageBody body = message(5, 4_000);
         apply(state, 6, 3, new Command.Send("q", body));
         apply(state, 6, 4, new DeliveryCommand.Lease("q", 1, 0, 0, 7));
         var reject = new DeliveryCommand.Nack(
-                "q", 1, List.of(new DeliveryCommand.Delivery(1, 4)), DeliveryCommand.Ending.REJECT, -1, null);
+                "q", 1, List.of(new DeliveryCommand.Delivery(1, 4)), DeliveryCommand.NackType.REJECT, -1, null);
         apply(state, 6, 5, reject, new Command.Purge("q"));
         apply(
                 state,
@@ -144,7 +145,7 @@ class GoldenSnapshotTest {
     }
 
     @Test
-    void sessionsOfClientsKeepTheirBytes() {
+    void clientSessionsKeepTheirBytes() {
         QueueState state = new QueueState();
         Command send = new Command.Send("q", message(5, 4_000));
         apply(state, 6, 3, new ClientCommand(300, 1, 0, send));
@@ -161,7 +162,7 @@ class GoldenSnapshotTest {
 
     /** The second release wrote such snapshots right after a member joined. */
     @Test
-    void aSnapshotOfAnInterimLevelHasItsMessagesAndItsAnswers() {
+    void interimLevelSnapshotRestoresMessagesAndResults() {
         QueueState two = restore("v2", "orders");
         assertThat(two.messages("orders", EnumSet.allOf(StoredState.class), 0, 9))
                 .extracting(StoredMessage::id, StoredMessage::state, StoredMessage::until)
@@ -171,7 +172,7 @@ class GoldenSnapshotTest {
         MessageBody body = message(5, 4_000);
         var last = new DeliveryCommand.Delivery(1, 6);
         var before = new DeliveryCommand.Delivery(1, 5);
-        var sends = List.of(new SendingCommand.To("q", body));
+        var sends = List.of(new SendingCommand.TargetedSend("q", body));
         assertThat(results(
                         three,
                         9,
@@ -194,12 +195,13 @@ class GoldenSnapshotTest {
         return QueueState.restore(new GoldenBytes("/golden/snapshots-" + version + ".txt").bytes(name));
     }
 
-    private static SendingCommand.Sending keyed(String key) {
-        return new SendingCommand.Sending(new MessageBody(new byte[5], "text/plain", Map.of(), 4_000, key), -1, -1);
+    private static SendingCommand.OutgoingMessage keyed(String key) {
+        return new SendingCommand.OutgoingMessage(
+                new MessageBody(new byte[5], "text/plain", Map.of(), 4_000, key), -1, -1);
     }
 
     @Test
-    void aNewerFormatIsNamedNotGuessed() {
+    void newerFormatIsRejectedWithItsVersion() {
         int newer = CommandCodec.LEVEL + 1;
         assertThatThrownBy(() -> QueueState.restore(new byte[] {(byte) newer, 0, 0}))
                 .isInstanceOf(MalformedBytesException.class)
@@ -208,11 +210,11 @@ class GoldenSnapshotTest {
 
     /** Members running different releases compare this hash: 64-bit FNV-1a over the snapshot without its header. */
     @Test
-    void theHashOfALargeStateIsThatOfItsBytes() {
+    void hashOfALargeStateMatchesItsSnapshot() {
         QueueState state = new QueueState();
         for (int i = 0; i < 100; i++) {
-            List<SendingCommand.Sending> keys = IntStream.range(1_000 * i, 1_000 * (i + 1))
-                    .mapToObj(each -> keyed("k" + each))
+            List<SendingCommand.OutgoingMessage> keys = IntStream.range(1_000 * i, 1_000 * (i + 1))
+                    .mapToObj(number -> keyed("k" + number))
                     .toList();
             apply(state, CommandCodec.LEVEL, 3 + i, new SendingCommand.SendEach("q", keys));
         }

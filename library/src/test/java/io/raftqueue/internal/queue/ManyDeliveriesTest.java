@@ -41,27 +41,27 @@ class ManyDeliveriesTest {
         }
         apply(1, new Command.SendAll("orders", all));
         Map<Long, Long> lastOfGroup = new HashMap<>();
-        ArrayDeque<Result.Leased> inHand = new ArrayDeque<>();
+        ArrayDeque<Result.Leased> inFlight = new ArrayDeque<>();
         int serial = 2;
         for (int done = 0; done < all.size(); done++) {
-            while (inHand.size() < Math.min(8, all.size() - done)) {
+            while (inFlight.size() < Math.min(8, all.size() - done)) {
                 var next = (Result.Leased) apply(serial++, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
                 assertThat(next.count()).as("a free worker gets a message").isEqualTo(1);
                 long group = (next.firstId() - 1) % groups;
-                assertThat(inHand).noneMatch(other -> (other.firstId() - 1) % groups == group);
+                assertThat(inFlight).noneMatch(other -> (other.firstId() - 1) % groups == group);
                 Long before = lastOfGroup.put(group, next.firstId());
                 assertThat(next.firstId()).isEqualTo(before == null ? group + 1 : before + groups);
-                inHand.add(next);
+                inFlight.add(next);
             }
-            Result.Leased first = inHand.remove();
+            Result.Leased first = inFlight.remove();
             var delivery = new DeliveryCommand.Delivery(first.firstId(), first.entry());
             apply(serial++, new DeliveryCommand.Ack("orders", first.queueUid(), List.of(delivery)));
         }
-        assertThat(state.figures("orders").deliveries().acked()).isEqualTo(all.size());
+        assertThat(state.stats("orders").deliveries().acked()).isEqualTo(all.size());
     }
 
     @Test
-    void whatIsLeasedHasItsOwnSizeInAQueueWithALimit() {
+    void leasedMessagesHaveExactSizesWithAByteLimit() {
         int many = 20_000;
         MessageBody small = new MessageBody(new byte[10], "text/plain", Map.of(), 0, null);
         MessageBody large = new MessageBody(new byte[10_000], "text/plain", Map.of(), 0, null);
@@ -80,15 +80,15 @@ class ManyDeliveriesTest {
         }
         apply(4, new DeliveryCommand.Ack("orders", leased.queueUid(), ofLarge));
 
-        assertThat(state.figures("orders").bytes()).isEqualTo(19_000 * 10);
-        assertThat(QueueState.restore(state.snapshot()).figures("orders")).isEqualTo(state.figures("orders"));
+        assertThat(state.stats("orders").bytes()).isEqualTo(19_000 * 10);
+        assertThat(QueueState.restore(state.snapshot()).stats("orders")).isEqualTo(state.stats("orders"));
     }
 
     /**
      * Nine in ten messages belong to a group and are therefore tracked. That must not let the queue exceed its limit.
      */
     @Test
-    void messagesAmongOthersOfAGroupKeepTheirSizeWhenTheyAreLeased() {
+    void messagesBetweenGroupedOnesKeepTheirSizeWhenLeased() {
         MessageBody large = new MessageBody(new byte[1_000], "text/plain", Map.of(), 0, null);
         MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(MessageBody.GROUP, "g"), 0, null);
         List<MessageBody> all = new ArrayList<>();
@@ -98,11 +98,11 @@ class ManyDeliveriesTest {
         long bytes = 1_000 * 1_000 + 9_000;
         apply(1, new Command.SendAll("orders", all));
         int serial = 2;
-        while (state.figures("orders").deliveries().leased() < 1_001) {
+        while (state.stats("orders").deliveries().leased() < 1_001) {
             apply(serial++, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
         }
-        assertThat(state.figures("orders").bytes()).isEqualTo(bytes);
-        assertThat(QueueState.restore(state.snapshot()).figures("orders")).isEqualTo(state.figures("orders"));
+        assertThat(state.stats("orders").bytes()).isEqualTo(bytes);
+        assertThat(QueueState.restore(state.snapshot()).stats("orders")).isEqualTo(state.stats("orders"));
         apply(serial++, new Command.Configure("orders", 0, bytes));
         assertThat(apply(serial, new Command.Send("orders", large)))
                 .isEqualTo(new Result.Refused(Result.Refusal.QUEUE_FULL));
@@ -110,48 +110,48 @@ class ManyDeliveriesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
-    void nobodyGetsWhatHasExpiredHoweverMuchExpiresTogether(long keep) {
+    void expiredMessagesAreNeverDeliveredDuringMassExpiry(long keep) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
         apply(2, new Command.SendAll("orders", Collections.nCopies(25_000, body)));
         apply(
                 3,
                 new SendingCommand.SendEach(
-                        "orders", Collections.nCopies(25_000, new SendingCommand.Sending(body, -1, 999))));
-        apply(4, new SendingCommand.SendEach("orders", List.of(new SendingCommand.Sending(body, -1, 0))));
+                        "orders", Collections.nCopies(25_000, new SendingCommand.OutgoingMessage(body, -1, 999))));
+        apply(4, new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, 0))));
         time = 1_000;
 
-        List<Long> got = new ArrayList<>();
-        for (int serial = 5; state.due(time) != null; serial += 2) {
+        List<Long> received = new ArrayList<>();
+        for (int serial = 5; state.findDueQueue(time) != null; serial += 2) {
             var taken = (Result.Taken) apply(serial, new Command.Take("orders", 1));
             var leased = (Result.Leased) apply(serial + 1, new DeliveryCommand.Lease("orders", 1, 0, 0, 7));
-            got.addAll(Collections.nCopies(taken.count(), taken.firstId()));
-            got.addAll(Collections.nCopies(leased.count(), leased.firstId()));
+            received.addAll(Collections.nCopies(taken.count(), taken.firstId()));
+            received.addAll(Collections.nCopies(leased.count(), leased.firstId()));
             assertThat(serial).as("the loop terminates").isLessThan(20);
         }
-        assertThat(got).containsExactly(50_001L);
-        QueueFigures.Deliveries figures = state.figures("orders").deliveries();
-        assertThat(keep == 1 ? figures.dead() : figures.expired()).isEqualTo(50_000);
+        assertThat(received).containsExactly(50_001L);
+        ReplicatedQueueStats.Deliveries stats = state.stats("orders").deliveries();
+        assertThat(keep == 1 ? stats.dead() : stats.expired()).isEqualTo(50_000);
     }
 
     /** Each expiry takes a microsecond or two, and delays heartbeats meanwhile. */
     @Test
-    void withOneEntryTenThousandDelaysEndAndNoMoreInHoweverManyQueues() {
+    void oneEntryExpiresAtMostTenThousandDelaysAcrossQueues() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         for (int queue = 1; queue <= 3; queue++) {
-            var delayed = Collections.nCopies(8_000, new SendingCommand.Sending(body, 1_000, -1));
+            var delayed = Collections.nCopies(8_000, new SendingCommand.OutgoingMessage(body, 1_000, -1));
             apply(queue, new SendingCommand.SendEach("q" + queue, delayed));
         }
         time = 1_000;
         for (int entry = 1; entry <= 3; entry++) {
-            assertThat(state.due(time)).isNotNull();
+            assertThat(state.findDueQueue(time)).isNotNull();
             apply(3 + entry, new DeliveryCommand.PassTime("q1"));
-            assertThat(state.allFigures().stream()
-                            .mapToLong(QueueFigures::depth)
+            assertThat(state.allStats().stream()
+                            .mapToLong(ReplicatedQueueStats::depth)
                             .sum())
                     .isEqualTo(Math.min(24_000, 10_000 * entry));
         }
-        assertThat(state.due(time)).isNull();
+        assertThat(state.findDueQueue(time)).isNull();
     }
 
     /** A queue-level TTL has no per-message cost. */
@@ -169,21 +169,21 @@ class ManyDeliveriesTest {
             time += 100;
             apply(serial, new DeliveryCommand.PassTime("orders"));
             long early = 1_000L * (serial - 1_001);
-            assertThat(state.figures("orders").deliveries().expired())
+            assertThat(state.stats("orders").deliveries().expired())
                     .as("at %d: at most a hundredth of the TTL late", time)
                     .isBetween(early - 10_000, early);
             assertThat(state.nextDue()).isGreaterThan(time);
         }
         time += 1_000;
         apply(2_002, new DeliveryCommand.PassTime("orders"));
-        assertThat(state.figures("orders").depth()).isZero();
+        assertThat(state.stats("orders").depth()).isZero();
         assertThat(state.nextDue()).isEqualTo(Long.MAX_VALUE);
     }
 
     /** Old messages without a TTL wait at the head, as they do after an operator sets a TTL on a long queue. */
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
-    void whatExpiresBehindOldMessagesDoesNotHoldUpTheNode(long keep) {
+    void expiryBehindOldMessagesDoesNotStallTheNode(long keep) {
         MessageBody plain = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(MessageBody.GROUP, "g"), 0, null);
         List<MessageBody> mixed = new ArrayList<>();
@@ -200,43 +200,43 @@ class ManyDeliveriesTest {
         time = 1_000;
 
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        long longest = 0;
-        for (int serial = 5; state.due(time) != null; serial++) {
+        long maxDuration = 0;
+        for (int serial = 5; state.findDueQueue(time) != null; serial++) {
             long before = threads.getCurrentThreadCpuTime(); // CPU time is barely affected by other load on the machine
             apply(serial, new DeliveryCommand.PassTime("orders"));
-            longest = Math.max(longest, threads.getCurrentThreadCpuTime() - before);
+            maxDuration = Math.max(maxDuration, threads.getCurrentThreadCpuTime() - before);
         }
-        assertThat(state.figures("orders").depth()).isEqualTo(40_000);
-        assertThat(Duration.ofNanos(longest)).as("the slowest entry").isLessThan(Duration.ofMillis(200));
+        assertThat(state.stats("orders").depth()).isEqualTo(40_000);
+        assertThat(Duration.ofNanos(maxDuration)).as("the slowest entry").isLessThan(Duration.ofMillis(200));
     }
 
     /**
      * Waiting messages in a range take no heap, but dead letters do, and a node whose heap they fill cannot restart.
      */
     @Test
-    void ofMessagesSentBeforeTheirQueueKeptExpiredOnesAHundredThousandAreKept() {
+    void atMostAHundredThousandUntrackedMessagesAreDeadLetteredOnExpiry() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
         apply(2, new Command.SendAll("orders", Collections.nCopies(150_000, body)));
         apply(3, new Command.Configure("orders", Map.of(Setting.KEEP_EXPIRED, 1L)));
         time = 1_000;
-        for (int serial = 4; state.due(time) != null; serial++) {
+        for (int serial = 4; state.findDueQueue(time) != null; serial++) {
             apply(serial, new DeliveryCommand.PassTime("orders"));
         }
-        QueueFigures.Deliveries figures = state.figures("orders").deliveries();
-        assertThat(figures.dead()).isEqualTo(100_000);
-        assertThat(figures.expired()).isEqualTo(50_000);
+        ReplicatedQueueStats.Deliveries stats = state.stats("orders").deliveries();
+        assertThat(stats.dead()).isEqualTo(100_000);
+        assertThat(stats.expired()).isEqualTo(50_000);
     }
 
     /** The entry expires ten thousand delays in another queue, so it does not reach the expired head of this one. */
     @ParameterizedTest
     @ValueSource(longs = {0, 1})
-    void whoTakesGetsTheMessageBehindAnExpiredOneHoweverMuchEndsElsewhere(long keep) {
+    void takeSkipsAnExpiredHeadDuringMassExpiryInAnotherQueue(long keep) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         apply(
                 1,
                 new SendingCommand.SendEach(
-                        "a", Collections.nCopies(10_000, new SendingCommand.Sending(body, 1_000, -1))));
+                        "a", Collections.nCopies(10_000, new SendingCommand.OutgoingMessage(body, 1_000, -1))));
         apply(2, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, keep)));
         apply(3, new Command.Send("b", body));
         apply(4, new Command.Configure("b", Map.of(Setting.TIME_TO_LIVE, 0L)));
@@ -250,7 +250,7 @@ class ManyDeliveriesTest {
 
     /** The messages predate the last purge, and three callers had taken a thousand each when the first one gave up. */
     @Test
-    void requeuedDeadLettersComeBackFromWhoeverTookThem() {
+    void requeuedDeadLettersCanBeReturnedByAnyCaller() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         apply(1, new Command.SendAll("orders", Collections.nCopies(3_000, body)));
         var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", 3_000, 0, 0, 7));
@@ -262,7 +262,7 @@ class ManyDeliveriesTest {
             apply(
                     serial++,
                     new DeliveryCommand.Nack(
-                            "orders", leased.queueUid(), all, DeliveryCommand.Ending.REJECT, -1, null));
+                            "orders", leased.queueUid(), all, DeliveryCommand.NackType.REJECT, -1, null));
         }
         apply(serial++, new Command.Purge("orders"));
         apply(serial++, new DeliveryCommand.Requeue("orders", 0, 3_000));
@@ -282,44 +282,44 @@ class ManyDeliveriesTest {
 
     /** The metadata of taken messages is retained in case they are returned. */
     @Test
-    void emptyQueuesTakeLittleHoweverManyMessagesWereTakenFromThem() {
+    void emptyQueuesStaySmallAfterManyTakes() {
         for (int i = 0; i < 300; i++) {
             takeThousandThatExpire("q" + i);
         }
         assertThat(state.snapshot().length).isLessThan(1_000_000);
         assertThat(QueueState.restore(state.snapshot()).snapshot()).isEqualTo(state.snapshot());
-        assertThat(expiresWhenItComesBack("q299", 1)).isTrue();
+        assertThat(expiresWhenReturned("q299", 1)).isTrue();
     }
 
     /** 64 callers may each hold a thousand messages, from any queue. */
     @Test
-    void whatIsInTheHandsOfManyCallersKeepsItsTimeToLive() {
+    void messagesHeldByManyCallersKeepTheirTtl() {
         for (int i = 0; i < 64; i++) {
             takeThousandThatExpire("q" + i % 16);
         }
-        assertThat(expiresWhenItComesBack("q0", 1)).isTrue();
+        assertThat(expiresWhenReturned("q0", 1)).isTrue();
     }
 
     @Test
-    void aBusyQueueForgetsNothingOfAnotherOne() {
+    void busyQueueDoesNotEvictRecordsOfAnother() {
         takeThousandThatExpire("quiet");
         for (int i = 0; i < 100; i++) {
             takeThousandThatExpire("busy");
         }
         QueueState restored = QueueState.restore(state.snapshot());
         assertThat(restored.hash()).isEqualTo(state.hash());
-        assertThat(expiresWhenItComesBack("quiet", 1)).isTrue();
-        assertThat(expiresWhenItComesBack("busy", 99_001)).isTrue();
+        assertThat(expiresWhenReturned("quiet", 1)).isTrue();
+        assertThat(expiresWhenReturned("busy", 99_001)).isTrue();
     }
 
     /** Messages of a purged or deleted queue cannot be returned, so their records are freed. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void whatCannotComeBackIsForgotten(boolean purged) {
+    void recordsOfUnreturnableMessagesAreFreed(boolean purged) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         // Equal metadata of adjacent messages is stored once, so make it differ.
-        List<SendingCommand.Sending> sends = LongStream.range(0, 1_000)
-                .mapToObj(i -> new SendingCommand.Sending(body, -1, 1_000 + i % 2))
+        List<SendingCommand.OutgoingMessage> sends = LongStream.range(0, 1_000)
+                .mapToObj(i -> new SendingCommand.OutgoingMessage(body, -1, 1_000 + i % 2))
                 .toList();
         apply(++serial, new SendingCommand.SendEach("q", sends));
         assertThat(((Result.Taken) apply(++serial, new Command.Take("q", 1_000))).count())
@@ -337,9 +337,9 @@ class ManyDeliveriesTest {
                 .isEqualTo(1_000);
     }
 
-    private boolean expiresWhenItComesBack(String queue, long id) {
+    private boolean expiresWhenReturned(String queue, long id) {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        long uid = Objects.requireNonNull(state.figures(queue)).uid();
+        long uid = Objects.requireNonNull(state.stats(queue)).uid();
         assertThat(apply(++serial, new Command.PutBack(queue, uid, List.of(new Command.Returned(id, body)))))
                 .isEqualTo(new Result.PutBack(1));
         boolean expires = state.nextDue() == 1_000;
@@ -348,11 +348,11 @@ class ManyDeliveriesTest {
     }
 
     @Test
-    void anAckWithSendsCanBeRepeatedForTwentyMinutesHoweverManyOthersCome() {
+    void ackWithSendsCanBeRetriedForTwentyMinutesUnderLoad() {
         int many = 30_000;
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        List<SendingCommand.To> sends =
-                List.of(new SendingCommand.To("mails", new SendingCommand.Sending(body, -1, -1)));
+        List<SendingCommand.TargetedSend> sends =
+                List.of(new SendingCommand.TargetedSend("mails", new SendingCommand.OutgoingMessage(body, -1, -1)));
         apply(1, new Command.SendAll("orders", Collections.nCopies(many, body)));
         var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", many, 0, 0, 7));
         List<Command> acks = LongStream.rangeClosed(1, many)
@@ -379,20 +379,20 @@ class ManyDeliveriesTest {
     }
 
     @Test
-    void eachFailureWaitsTwiceAsLongAndTheTwentiethIsTheLast() {
+    void backoffDoublesUntilTheTwentiethFailureDeadLetters() {
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         apply(1, new Command.SendAll("orders", Collections.nCopies(50, body)));
-        long longest = 1_000;
+        long maxDuration = 1_000;
         int serial = 2;
         for (int delivery = 1; delivery < 20; delivery++) {
             failAll(serial++, serial++);
             List<Long> waits = state.messages("orders", Set.of(StoredState.DELAYED), 0, 50).stream()
                     .map(message -> message.until() - time)
                     .toList();
-            assertThat(waits).hasSize(50).allMatch(inTheLastQuarterOf(longest));
+            assertThat(waits).hasSize(50).allMatch(inTheLastQuarterOf(maxDuration));
             assertThat(Set.copyOf(waits)).as("retries are jittered").hasSizeGreaterThan(10);
-            time += longest;
-            longest = Math.min(2 * longest, 300_000);
+            time += maxDuration;
+            maxDuration = Math.min(2 * maxDuration, 300_000);
         }
         failAll(serial++, serial++);
         assertThat(state.messages("orders", StoredState.DEAD, 0, 100))
@@ -400,8 +400,8 @@ class ManyDeliveriesTest {
                 .allMatch(message -> message.state() == StoredState.FAILED && message.deliveries() == 20);
     }
 
-    private static Predicate<Long> inTheLastQuarterOf(long longest) {
-        return wait -> wait > longest * 3 / 4 - 1 && wait <= longest;
+    private static Predicate<Long> inTheLastQuarterOf(long maxDuration) {
+        return wait -> wait > maxDuration * 3 / 4 - 1 && wait <= maxDuration;
     }
 
     private void failAll(int serialOfLease, int serialOfNack) {
@@ -412,17 +412,17 @@ class ManyDeliveriesTest {
                 .toList();
         apply(
                 serialOfNack,
-                new DeliveryCommand.Nack("orders", leased.queueUid(), all, DeliveryCommand.Ending.RETRY, -1, null));
+                new DeliveryCommand.Nack("orders", leased.queueUid(), all, DeliveryCommand.NackType.RETRY, -1, null));
     }
 
     @Test
-    void whoLooksForDeadOnesPassesOverNoOthers() {
+    void deadLetterLookupDoesNotScanOtherMessages() {
         TrackedMessages tracked = new TrackedMessages();
         for (int id = 1; id <= 1_000; id++) {
-            Tracked message = new Tracked(id, 1, id, 10, 0);
+            TrackedMessage message = new TrackedMessage(id, 1, id, 10, 0);
             tracked.add(message);
             if (id % 100 == 0) {
-                tracked.change(message, StoredState.FAILED, 0);
+                tracked.setState(message, StoredState.FAILED, 0);
             }
         }
         assertThat(tracked.from(300, StoredState.DEAD))
@@ -431,7 +431,7 @@ class ManyDeliveriesTest {
         assertThat(tracked.from(300, Set.of(StoredState.EXPIRED))).hasSize(8);
         assertThat(tracked.from(300, Set.of(StoredState.READY, StoredState.FAILED)))
                 .hasSize(701);
-        tracked.change(Objects.requireNonNull(tracked.find(500)), StoredState.READY, 0);
+        tracked.setState(Objects.requireNonNull(tracked.find(500)), StoredState.READY, 0);
         tracked.remove(Objects.requireNonNull(tracked.find(600)));
         assertThat(tracked.from(300, StoredState.DEAD)).hasSize(6);
     }

@@ -25,7 +25,7 @@ class QueueStateTest {
     private long time;
 
     @Test
-    void anEntryIsGivenOnce() {
+    void entryCannotBeAppliedTwice() {
         state.apply(7, 70, batch(1), Changes.NONE);
 
         assertThatThrownBy(() -> state.apply(7, 80, batch(2), Changes.NONE))
@@ -51,30 +51,31 @@ class QueueStateTest {
     }
 
     @Test
-    void theNextLevelForgetsNothing() {
+    void levelUpgradeKeepsTheState() {
         MessageBody message = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
         Command send = new Command.SendAll("orders", List.of(message, message));
         state.apply(1, 0, new CommandBatch(NODE, 1, 1, List.of(send)), Changes.NONE);
         long hash = state.hash();
 
-        state.queues().reach(CommandCodec.LEVEL + 1);
+        state.queues().upgradeTo(CommandCodec.LEVEL + 1);
 
         assertThat(state.hash()).isEqualTo(hash);
     }
 
     /** During a rolling upgrade, one member restarts from a snapshot at each level and the other never restarts. */
     @Test
-    void whoStartsFromASnapshotOfAnyLevelGoesOnAsTheOthers() {
+    void memberRestoredAtAnyLevelMatchesTheOthers() {
         QueueState restarted = new QueueState();
         MessageBody body = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
-        var lived = new SendingCommand.SendEach("orders", List.of(new SendingCommand.Sending(body, -1, 5_000)));
-        Command again =
+        var sendWithTtl =
+                new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, 5_000)));
+        Command putBack =
                 new Command.PutBack("orders", 1, List.of(new Command.Returned(1, body), new Command.Returned(2, body)));
         int serial = 0;
-        for (int level = 1; level <= CommandCodec.LEVEL; level = Math.max(level + 1, CommandCodec.SECOND_LEVEL)) {
+        for (int level = 1; level <= CommandCodec.LEVEL; level = Math.max(level + 1, CommandCodec.LEVEL_5)) {
             List<Command> commands = new ArrayList<>(List.of(new Command.Send("orders", body)));
             if (level > 1) {
-                commands.addAll(List.of(lived, new DeliveryCommand.Lease("orders", 1, 0, 1_000, 7), again));
+                commands.addAll(List.of(sendWithTtl, new DeliveryCommand.Lease("orders", 1, 0, 1_000, 7), putBack));
             }
             commands.add(new Command.Take("orders", 2));
             commands.add(new Command.Take("orders", 2));
@@ -91,20 +92,20 @@ class QueueStateTest {
     }
 
     @Test
-    void answersAreFoundByEpochAndSerial() {
+    void resultsAreFoundByEpochAndSerial() {
         state.apply(1, 0, batch(1), Changes.NONE);
         state.apply(2, 0, batch(2), Changes.NONE);
 
-        assertThat(state.answers(NODE, 1, 2)).containsExactly(new Result.Deleted(false));
-        assertThat(state.answers(NODE, 1, 3)).isNull();
-        assertThat(state.answers(NODE, 2, 2)).isNull();
-        assertThat(state.answers(OTHER, 1, 1)).isNull();
+        assertThat(state.cachedResults(NODE, 1, 2)).containsExactly(new Result.Deleted(false));
+        assertThat(state.cachedResults(NODE, 1, 3)).isNull();
+        assertThat(state.cachedResults(NODE, 2, 2)).isNull();
+        assertThat(state.cachedResults(OTHER, 1, 1)).isNull();
         assertThat(state.lastSerial(NODE, 1)).isEqualTo(2);
         assertThat(state.lastSerial(NODE, 2)).isZero();
     }
 
     @Test
-    void theHashTellsMembersWithDifferentSessionsApart() {
+    void hashDependsOnMembership() {
         QueueState one = new QueueState();
         QueueState two = new QueueState();
         one.retainSessions(Set.of(NODE, OTHER));
@@ -117,7 +118,7 @@ class QueueStateTest {
     }
 
     @Test
-    void whatARemovedMemberHadUnderWayIsNotAppliedAgainWhenItComesBack() {
+    void inFlightBatchesOfARemovedMemberAreFencedWhenItRejoins() {
         state.retainSessions(Set.of(NODE, OTHER));
         state.apply(1, 0, batch(1), Changes.NONE);
         state.retainSessions(Set.of(OTHER));
@@ -131,80 +132,81 @@ class QueueStateTest {
     }
 
     @Test
-    void keptTakesAreThoseOfTheKeptAnswers() {
+    void cachedTakesComeFromCachedResults() {
         Command take = new Command.Take("q", 2);
         Command send = new Command.Send("q", new MessageBody(new byte[1], "", Map.of(), 0, null));
         state.apply(1, 0, new CommandBatch(NODE, 1, 1, List.of(send, send, send, take, send)), Changes.NONE);
         state.apply(2, 0, new CommandBatch(OTHER, 1, 1, List.of(take, take)), Changes.NONE);
         state.apply(3, 0, new CommandBatch(NODE, 1, 2, List.of(send, take)), Changes.NONE);
 
-        long uid = state.figures("q").uid();
+        long uid = state.stats("q").uid();
         QueueState restored = QueueState.restore(state.snapshot());
-        assertThat(restored.keptTakes(NODE)).containsExactly(new Result.Taken(uid, 1, 2), new Result.Taken(uid, 5, 1));
-        assertThat(restored.keptTakes(OTHER)).containsExactly(new Result.Taken(uid, 3, 2));
-        assertThat(restored.keptTakes(new UUID(5, 5))).isEmpty();
+        assertThat(restored.cachedTakes(NODE))
+                .containsExactly(new Result.Taken(uid, 1, 2), new Result.Taken(uid, 5, 1));
+        assertThat(restored.cachedTakes(OTHER)).containsExactly(new Result.Taken(uid, 3, 2));
+        assertThat(restored.cachedTakes(new UUID(5, 5))).isEmpty();
 
-        for (int serial = 3; serial <= QueueState.KEPT_ANSWERS + 1; serial++) {
+        for (int serial = 3; serial <= QueueState.MAX_CACHED_RESULTS + 1; serial++) {
             state.apply(1 + serial, 0, batch(serial), Changes.NONE);
         }
-        assertThat(state.keptTakes(NODE))
+        assertThat(state.cachedTakes(NODE))
                 .as("the first result is no longer cached")
                 .containsExactly(new Result.Taken(uid, 5, 1));
         state.apply(100, 0, new CommandBatch(NODE, 2, 1, List.of(send)), Changes.NONE);
-        assertThat(state.keptTakes(NODE)).as("after a restart").isEmpty();
+        assertThat(state.cachedTakes(NODE)).as("after a restart").isEmpty();
     }
 
     @Test
-    void keptAnswersAreBoundedInBytesToo() {
+    void cachedResultsAreBoundedInBytes() {
         int last = 40;
         for (int serial = 1; serial <= last; serial++) {
-            state.apply(serial, 0, wordy(serial, 10_000), Changes.NONE);
+            state.apply(serial, 0, incompressibleBatch(serial, 10_000), Changes.NONE);
         }
 
-        assertThat(state.answers(NODE, 1, last)).hasSize(10_000);
-        assertThat(state.answers(NODE, 1, last - 1)).hasSize(10_000);
-        assertThat(state.answers(NODE, 1, last - 3)).isNull();
-        assertThat(state.snapshot().length).isLessThan(QueueState.KEPT_ANSWER_BYTES + 1_000);
+        assertThat(state.cachedResults(NODE, 1, last)).hasSize(10_000);
+        assertThat(state.cachedResults(NODE, 1, last - 1)).hasSize(10_000);
+        assertThat(state.cachedResults(NODE, 1, last - 3)).isNull();
+        assertThat(state.snapshot().length).isLessThan(QueueState.MAX_CACHED_RESULT_BYTES + 1_000);
     }
 
     @Test
-    void theNewestAnswerIsKeptHoweverLong() {
+    void newestResultIsCachedRegardlessOfSize() {
         state.apply(1, 0, batch(1), Changes.NONE);
-        state.apply(2, 0, wordy(2, 60_000), Changes.NONE);
+        state.apply(2, 0, incompressibleBatch(2, 60_000), Changes.NONE);
 
-        assertThat(state.answers(NODE, 1, 1)).isNull();
-        assertThat(state.answers(NODE, 1, 2)).hasSize(60_000);
+        assertThat(state.cachedResults(NODE, 1, 1)).isNull();
+        assertThat(state.cachedResults(NODE, 1, 2)).hasSize(60_000);
         assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
     }
 
     @Test
-    void whoWaitsForALeaseHearsWhenThereMayBeAnotherOne() {
-        List<QueueFigures> told = new ArrayList<>();
+    void waitersAreNotifiedWhenLeaseCapacityIsFreed() {
+        List<ReplicatedQueueStats> reported = new ArrayList<>();
         Changes changes = new Changes() {
             @Override
-            public void figures(QueueFigures figures) {
-                told.add(figures);
+            public void stats(ReplicatedQueueStats stats) {
+                reported.add(stats);
             }
         };
-        int most = QueueFigures.MOST_LEASED;
+        int maxLeased = ReplicatedQueueStats.MAX_LEASED;
         MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(), 0, null);
-        apply(1, new Command.SendAll("orders", Collections.nCopies(most + 1, body)), changes);
-        var first = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", most, 0, 0, 7), changes);
-        assertThat(first.count()).isEqualTo(most);
+        apply(1, new Command.SendAll("orders", Collections.nCopies(maxLeased + 1, body)), changes);
+        var first = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", maxLeased, 0, 0, 7), changes);
+        assertThat(first.count()).isEqualTo(maxLeased);
         assertThat(((Result.Leased) apply(3, new DeliveryCommand.Lease("orders", 1, 0, 0, 0), changes)).count())
                 .isZero();
-        assertThat(told.get(2).offersMore(told.get(1))).isFalse();
+        assertThat(reported.get(2).hasMoreAvailableThan(reported.get(1))).isFalse();
 
         var done = new DeliveryCommand.Delivery(first.firstId(), first.entry());
         apply(4, new DeliveryCommand.Ack("orders", first.queueUid(), List.of(done)), changes);
 
-        assertThat(told.get(3).offersMore(told.get(2))).isTrue();
+        assertThat(reported.get(3).hasMoreAvailableThan(reported.get(2))).isTrue();
     }
 
     /** A message takes space in the log even if it has no payload. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1_000})
-    void whatWaitsAtTheHeadDoesNotKeepAllThatExpiredBehindIt(int size) {
+    void headMessageDoesNotPinExpiredBodies(int size) {
         List<Long> removed = new ArrayList<>();
         Changes changes = new Changes() {
             @Override
@@ -220,21 +222,21 @@ class QueueStateTest {
         apply(4, new DeliveryCommand.PassTime("orders"), changes);
         assertThat(removed).isEmpty();
 
-        QueueState.PinningBodies pinning = Objects.requireNonNull(state.pinning(10_000, 10));
+        QueueState.PinningBodies pinning = Objects.requireNonNull(state.findPinningBodies(10_000, 10));
         assertThat(pinning.bodies()).containsExactly(new StoredMessage(1, pinning.queueUid(), 1));
-        var anew = new DeliveryCommand.Rewritten(1, pinning.queueUid(), 1, body);
-        apply(5, new DeliveryCommand.Rewrite("orders", pinning.queueUid(), List.of(anew)), changes);
+        var rewrittenBody = new DeliveryCommand.Rewritten(1, pinning.queueUid(), 1, body);
+        apply(5, new DeliveryCommand.Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
 
         assertThat(removed).containsExactly(501L);
-        assertThat(state.tracked()).as("it takes no heap").isZero();
-        assertThat(state.pinning(10_000, 10)).isNull();
+        assertThat(state.trackedCount()).as("it takes no heap").isZero();
+        assertThat(state.findPinningBodies(10_000, 10)).isNull();
         assertThat(((Result.Taken) apply(6, new Command.Take("orders", 1), changes)).firstId())
                 .isEqualTo(1);
     }
 
     /** Each queue pins little, but the log must retain the total. */
     @Test
-    void manyQueuesWithOneOldMessageEachAreWrittenAgainWhenTogetherTheyKeepMuch() {
+    void pinningBodiesOfManyQueuesAreRewrittenWhenTheirTotalIsLarge() {
         int queues = 50;
         int serial = 1;
         for (int i = 0; i < queues; i++) {
@@ -249,41 +251,44 @@ class QueueStateTest {
             apply(serial++, new DeliveryCommand.Delete("long", id), Changes.NONE);
         }
         int rewritten = 0;
-        QueueState.PinningBodies old = state.pinning(100_000, 10);
+        QueueState.PinningBodies old = state.findPinningBodies(100_000, 10);
         while (old != null) {
             StoredMessage one = old.bodies().get(0);
-            var anew = new DeliveryCommand.Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
-            apply(serial++, new DeliveryCommand.Rewrite(old.queue(), old.queueUid(), List.of(anew)), Changes.NONE);
+            var rewrittenBody = new DeliveryCommand.Rewritten(one.id(), one.bodyQueue(), one.body(), EMPTY);
+            apply(
+                    serial++,
+                    new DeliveryCommand.Rewrite(old.queue(), old.queueUid(), List.of(rewrittenBody)),
+                    Changes.NONE);
             rewritten++;
-            old = state.pinning(100_000, 10);
+            old = state.findPinningBodies(100_000, 10);
         }
         assertThat(rewritten).isBetween(queues / 2, queues - 1);
     }
 
     /** Without a shared budget each queue would be exact and take 4 MB of heap. */
     @Test
-    void manyQueuesWithALimitOnBytesTakeNoMoreMemoryThanAFew() {
+    void queuesWithByteLimitsShareOneBucketBudget() {
         int many = 12;
         for (int i = 0; i < many; i++) {
             String queue = "orders" + i;
             apply(2 * i + 1, new Command.Configure(queue, Map.of(Setting.MAX_BYTES, 1L << 40)), Changes.NONE);
             apply(2 * i + 2, new Command.SendAll(queue, Collections.nCopies(65_000, EMPTY)), Changes.NONE);
         }
-        long stretches = state.queues().stretches.all();
-        assertThat(stretches).isBetween(StretchBudget.MOST / 2L, (long) StretchBudget.MOST);
+        long buckets = state.queues().bucketBudget.total();
+        assertThat(buckets).isBetween(BucketBudget.MAX_BUCKETS / 2L, (long) BucketBudget.MAX_BUCKETS);
         state = QueueState.restore(state.snapshot());
-        assertThat(state.queues().stretches.all()).isEqualTo(stretches);
+        assertThat(state.queues().bucketBudget.total()).isEqualTo(buckets);
         for (int i = 0; i < many; i++) {
             apply(2 * many + 1 + i, new Command.DeleteQueue("orders" + i), Changes.NONE);
         }
-        assertThat(state.queues().stretches.all()).isZero();
+        assertThat(state.queues().bucketBudget.total()).isZero();
     }
 
     @Test
-    void whileAMemberOfTheFirstReleaseIsThereAGroupIsAHeaderOnly() {
+    void groupHeaderIsIgnoredAtLevel1() {
         MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(":group", "x"), 0, null);
         var batch = new CommandBatch(
-                CommandCodec.FIRST_LEVEL,
+                CommandCodec.LEVEL_1,
                 NODE,
                 1,
                 1,
@@ -295,7 +300,7 @@ class QueueStateTest {
     }
 
     @Test
-    void anAckWithSendsIsToldAgainThoughItsQueueIsGone() {
+    void ackWithSendsIsIdempotentAfterItsQueueIsDeleted() {
         MessageBody body = new MessageBody(new byte[0], "text/plain", Map.of(), 0, null);
         apply(1, new Command.Send("orders", body), Changes.NONE);
         var leased = (Result.Leased) apply(2, new DeliveryCommand.Lease("orders", 1, 0, 0, 7), Changes.NONE);
@@ -303,7 +308,7 @@ class QueueStateTest {
                 "orders",
                 leased.queueUid(),
                 new DeliveryCommand.Delivery(leased.firstId(), leased.entry()),
-                List.of(new SendingCommand.To("bills", body)));
+                List.of(new SendingCommand.TargetedSend("bills", body)));
         Result first = apply(3, ack, Changes.NONE);
         assertThat(first).isInstanceOf(Result.SentEach.class);
         apply(4, new Command.DeleteQueue("orders"), Changes.NONE);
@@ -315,9 +320,9 @@ class QueueStateTest {
     void keysWithoutAWindowAreNotKept() {
         apply(1, new Command.Configure("orders", Map.of(Setting.DEDUPLICATION_WINDOW, 0L)), Changes.NONE);
         int before = state.snapshot().length;
-        List<SendingCommand.Sending> keyed = new ArrayList<>();
+        List<SendingCommand.OutgoingMessage> keyed = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
-            keyed.add(new SendingCommand.Sending(
+            keyed.add(new SendingCommand.OutgoingMessage(
                     new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
         }
         apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
@@ -329,11 +334,11 @@ class QueueStateTest {
 
     /** One entry evicts a bounded number of keys, so some expired ones are still stored. */
     @Test
-    void aKeyWhoseWindowWasOverStaysOver() {
+    void expiredKeyStaysExpiredWhenTheWindowGrows() {
         setWindow(1, 1_000);
-        List<SendingCommand.Sending> keyed = new ArrayList<>();
+        List<SendingCommand.OutgoingMessage> keyed = new ArrayList<>();
         for (int i = 0; i < 1_500; i++) {
-            keyed.add(new SendingCommand.Sending(
+            keyed.add(new SendingCommand.OutgoingMessage(
                     new MessageBody(new byte[0], "text/plain", Map.of(), 0, "key " + i), -1, -1));
         }
         var first = (Result.SentEach) apply(2, new SendingCommand.SendEach("orders", keyed), Changes.NONE);
@@ -351,7 +356,7 @@ class QueueStateTest {
 
     /** Uses more messages than callers may hold at once. */
     @Test
-    void whatWasDeadAtAPurgeCanBeTakenAndGivenBackHoweverManyThereAre() {
+    void anyNumberOfDeadLettersThatSurvivedAPurgeCanBeReturned() {
         int many = 7_000;
         apply(1, new Command.SendAll("orders", Collections.nCopies(many, EMPTY)), Changes.NONE);
         int serial = 2;
@@ -361,7 +366,7 @@ class QueueStateTest {
             List<DeliveryCommand.Delivery> all = LongStream.range(leased.firstId(), leased.firstId() + 1_000)
                     .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
                     .toList();
-            var reject = new DeliveryCommand.Nack("orders", 1, all, DeliveryCommand.Ending.REJECT, -1, null);
+            var reject = new DeliveryCommand.Nack("orders", 1, all, DeliveryCommand.NackType.REJECT, -1, null);
             apply(serial++, reject, Changes.NONE);
         }
         apply(serial++, new Command.Purge("orders"), Changes.NONE);
@@ -375,7 +380,7 @@ class QueueStateTest {
     }
 
     @Test
-    void whatIsGivenBackAfterManyOthersWereTakenStillExpires() {
+    void messageReturnedAfterManyTakesStillExpires() {
         apply(1, new Command.Configure("orders", Map.of(Setting.TIME_TO_LIVE, 1_000L)), Changes.NONE);
         int serial = 2;
         for (int i = 0; i < 8; i++) {
@@ -412,12 +417,12 @@ class QueueStateTest {
     }
 
     /** Returns a batch with alternating result types, which run-length encoding cannot shrink. */
-    private static CommandBatch wordy(long serial, int commands) {
-        List<Command> turns = new ArrayList<>();
+    private static CommandBatch incompressibleBatch(long serial, int commands) {
+        List<Command> alternating = new ArrayList<>();
         for (int i = 0; i < commands / 2; i++) {
-            turns.add(new Command.DeleteQueue("nothing"));
-            turns.add(new Command.Take("nothing", 1));
+            alternating.add(new Command.DeleteQueue("nothing"));
+            alternating.add(new Command.Take("nothing", 1));
         }
-        return new CommandBatch(NODE, 1, serial, turns);
+        return new CommandBatch(NODE, 1, serial, alternating);
     }
 }

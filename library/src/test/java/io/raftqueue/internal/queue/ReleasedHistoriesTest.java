@@ -52,8 +52,8 @@ class ReleasedHistoriesTest {
         "6, 21, 4000, 415aaf7e-91810378",
         "6, 22, 4000, 89f20cc5-072e9125",
     })
-    void theStateIsThatOfTheRelease(int level, long seed, int size, String marks) {
-        assertThat(new History(level, seed, size).play()).isEqualTo(marks);
+    void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
+        assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
     }
 
     /** Has its own command generator, because those of other tests change with the newest rules. */
@@ -62,7 +62,7 @@ class ReleasedHistoriesTest {
         private final int size;
         private final SplittableRandom random;
         private final QueueState state = new QueueState(6);
-        private final CRC32 answers = new CRC32();
+        private final CRC32 resultsChecksum = new CRC32();
         private final long[] epochs = {1, 1, 1};
         private final ArrayDeque<Result.Leased> leased = new ArrayDeque<>();
         private final ArrayDeque<Result.Taken> taken = new ArrayDeque<>();
@@ -76,7 +76,7 @@ class ReleasedHistoriesTest {
             this.level = seed % 2 == 1 ? 1 : level;
         }
 
-        String play() {
+        String run() {
             int steps = size > 1_000 ? 400 : 3_000;
             for (int index = 1; index <= steps; index++) {
                 level = index == steps / 10 ? newest : level;
@@ -86,25 +86,25 @@ class ReleasedHistoriesTest {
                 long serial = state.lastSerial(NODES[member], epochs[member]) + 1;
                 List<Command> commands = new ArrayList<>();
                 for (int i = random.nextInt(4); i >= 0; i--) {
-                    commands.add(level == 1 ? first() : any());
+                    commands.add(level == 1 ? level1Command() : anyCommand());
                 }
                 byte[] bytes =
                         CommandCodec.encode(new CommandBatch(level, NODES[member], epochs[member], serial, commands));
                 Outcome outcome = state.apply(index, time, CommandCodec.decode(bytes), Changes.NONE);
                 List<Result> results = ((Outcome.Applied) outcome).results();
-                results.forEach(this::note);
-                answers.update(ResultCodec.encode(results));
+                results.forEach(this::remember);
+                resultsChecksum.update(ResultCodec.encode(results));
             }
             CRC32 all = new CRC32();
             all.update(state.snapshot());
-            return "%08x-%08x".formatted(answers.getValue(), all.getValue());
+            return "%08x-%08x".formatted(resultsChecksum.getValue(), all.getValue());
         }
 
-        private void note(Result result) {
-            if (result instanceof Result.Leased some && some.count() > 0) {
-                leased.add(some);
-            } else if (result instanceof Result.Taken some && some.count() > 0) {
-                taken.add(some);
+        private void remember(Result result) {
+            if (result instanceof Result.Leased subset && subset.count() > 0) {
+                leased.add(subset);
+            } else if (result instanceof Result.Taken subset && subset.count() > 0) {
+                taken.add(subset);
             }
             if (leased.size() > 12) {
                 leased.remove();
@@ -118,7 +118,7 @@ class ReleasedHistoriesTest {
             return "q" + Math.min(random.nextInt(7), random.nextInt(7));
         }
 
-        private Command first() {
+        private Command level1Command() {
             String queue = queue();
             return switch (random.nextInt(12)) {
                 case 0 -> new Command.DeleteQueue(queue);
@@ -130,10 +130,10 @@ class ReleasedHistoriesTest {
             };
         }
 
-        private Command any() {
+        private Command anyCommand() {
             String queue = queue();
             return switch (random.nextInt(40)) {
-                case 0, 1, 2, 3, 4, 5, 6, 7 -> first();
+                case 0, 1, 2, 3, 4, 5, 6, 7 -> level1Command();
                 case 8 -> settings(queue);
                 case 9, 10, 11 -> new Command.Take(queue, 1 + random.nextInt(size), random.nextInt(3) * 9L * size);
                 case 12, 13, 14, 15 -> putBack(queue);
@@ -176,37 +176,39 @@ class ReleasedHistoriesTest {
                 return new DeliveryCommand.PassTime("q0");
             }
             Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            String queue = state.allFigures().stream()
-                    .filter(each -> each.uid() == run.queueUid())
+            String queue = state.allStats().stream()
+                    .filter(item -> item.uid() == run.queueUid())
                     .findFirst()
-                    .map(QueueFigures::name)
+                    .map(ReplicatedQueueStats::name)
                     .orElse("q0");
-            List<DeliveryCommand.Delivery> some = new ArrayList<>();
-            for (int i = random.nextInt(3); i < run.count() && some.size() < DeliveryCommand.MOST; i += 1 + i % 5 / 4) {
-                some.add(new DeliveryCommand.Delivery(run.firstId() + i, run.entry()));
+            List<DeliveryCommand.Delivery> subset = new ArrayList<>();
+            for (int i = random.nextInt(3);
+                    i < run.count() && subset.size() < DeliveryCommand.MAX_DELIVERIES;
+                    i += 1 + i % 5 / 4) {
+                subset.add(new DeliveryCommand.Delivery(run.firstId() + i, run.entry()));
             }
-            if (some.isEmpty()) {
-                some.add(new DeliveryCommand.Delivery(run.firstId(), run.entry()));
+            if (subset.isEmpty()) {
+                subset.add(new DeliveryCommand.Delivery(run.firstId(), run.entry()));
             }
             return switch (random.nextInt(10)) {
                 case 0, 1, 2 ->
                     new DeliveryCommand.Nack(
                             queue,
                             run.queueUid(),
-                            some,
-                            DeliveryCommand.Ending.values()[random.nextInt(3)],
+                            subset,
+                            DeliveryCommand.NackType.values()[random.nextInt(3)],
                             random.nextInt(3) * 900L - 1,
                             random.nextBoolean() ? message(null) : null);
-                case 3 -> new DeliveryCommand.Extend(queue, run.queueUid(), some, random.nextInt(9_000));
+                case 3 -> new DeliveryCommand.Extend(queue, run.queueUid(), subset, random.nextInt(9_000));
                 case 4, 5, 6 ->
                     new SendingCommand.AckAndSend(
                             queue,
                             run.queueUid(),
-                            some.get(0),
+                            subset.get(0),
                             List.of(
-                                    new SendingCommand.To(queue(), message(null)),
-                                    new SendingCommand.To(queue(), sending(null))));
-                default -> new DeliveryCommand.Ack(queue, run.queueUid(), some);
+                                    new SendingCommand.TargetedSend(queue(), message(null)),
+                                    new SendingCommand.TargetedSend(queue(), sending(null))));
+                default -> new DeliveryCommand.Ack(queue, run.queueUid(), subset);
             };
         }
 
@@ -215,10 +217,10 @@ class ReleasedHistoriesTest {
             if (run == null) {
                 return new Command.Take(queue, 1);
             }
-            String from = state.allFigures().stream()
-                    .filter(each -> each.uid() == run.queueUid())
+            String from = state.allStats().stream()
+                    .filter(item -> item.uid() == run.queueUid())
                     .findFirst()
-                    .map(QueueFigures::name)
+                    .map(ReplicatedQueueStats::name)
                     .orElse(queue);
             List<Command.Returned> back = new ArrayList<>();
             for (int i = 0; i < run.count(); i++) {
@@ -228,32 +230,32 @@ class ReleasedHistoriesTest {
         }
 
         private Command rewrite(String queue) {
-            List<StoredMessage> some = state.messages(queue, Collections.singleton(StoredState.READY), 0, 3);
-            QueueFigures figures = state.figures(queue);
-            if (some.isEmpty() || figures == null) {
+            List<StoredMessage> subset = state.messages(queue, Collections.singleton(StoredState.READY), 0, 3);
+            ReplicatedQueueStats stats = state.stats(queue);
+            if (subset.isEmpty() || stats == null) {
                 return new DeliveryCommand.PassTime(queue);
             }
             return new DeliveryCommand.Rewrite(
                     queue,
-                    figures.uid(),
-                    some.stream()
-                            .map(each -> new DeliveryCommand.Rewritten(
-                                    each.id(), each.bodyQueue(), each.body(), message(null)))
+                    stats.uid(),
+                    subset.stream()
+                            .map(item -> new DeliveryCommand.Rewritten(
+                                    item.id(), item.bodyQueue(), item.body(), message(null)))
                             .toList());
         }
 
         private Command sendEach(String queue) {
-            List<SendingCommand.Sending> all = new ArrayList<>();
+            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
             for (int i = random.nextInt(Math.min(size, 500)); i >= 0; i--) {
                 all.add(sending(random.nextInt(3) == 0 ? "k" + random.nextInt(9 * size) : null));
             }
             return new SendingCommand.SendEach(queue, all);
         }
 
-        private SendingCommand.Sending sending(String key) {
+        private SendingCommand.OutgoingMessage sending(String key) {
             boolean grouped = key == null && random.nextInt(4) == 0;
             MessageBody message = message(key);
-            return new SendingCommand.Sending(
+            return new SendingCommand.OutgoingMessage(
                     grouped
                             ? new MessageBody(
                                     message.payload(),

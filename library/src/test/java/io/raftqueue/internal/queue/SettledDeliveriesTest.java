@@ -34,13 +34,13 @@ class SettledDeliveriesTest {
     private long time;
 
     /** One delivery and its outcome. */
-    private static final class Told {
-        final Tracked message;
+    private static final class DeliveryOutcome {
+        final TrackedMessage message;
         final long queue;
         final long entry;
         long acknowledgedAt = -1;
 
-        Told(Tracked message, long queue, long entry) {
+        DeliveryOutcome(TrackedMessage message, long queue, long entry) {
             this.message = message;
             this.queue = queue;
             this.entry = entry;
@@ -50,54 +50,56 @@ class SettledDeliveriesTest {
     /** Some messages are leased for hours, some repeatedly, and hours may pass between two entries. */
     @Test
     @Tag("slow")
-    void anAckCanBeRepeatedForTwentyMinutesAndWhatWasNoneNeverCountsAsOne() {
+    void ackIsIdempotentForTwentyMinutesAndStaleAcksNeverSucceed() {
         for (long seed = 0; seed < 24; seed++) {
             settled = new SettledDeliveries();
             Random random = new Random(seed);
-            List<Told> out = new ArrayList<>();
-            List<Told> over = new ArrayList<>();
-            Set<Long> gone = new HashSet<>();
+            List<DeliveryOutcome> out = new ArrayList<>();
+            List<DeliveryOutcome> finished = new ArrayList<>();
+            Set<Long> removed = new HashSet<>();
             int pause = random.nextInt(2) == 0 ? 20_000 : 400_000;
             for (int id = 1; id <= 1_500; id++) {
-                pass(random.nextInt(30) == 0 ? random.nextInt(5_000_000) : random.nextInt(pause));
+                advance(random.nextInt(30) == 0 ? random.nextInt(5_000_000) : random.nextInt(pause));
                 long queue = 1 + random.nextInt(2);
-                out.add(leased(new Tracked(id, queue, id, 1, 0), queue));
+                out.add(leased(new TrackedMessage(id, queue, id, 1, 0), queue));
                 while (out.size() > 1 && random.nextInt(out.size()) > 3) {
-                    Told last = out.remove(random.nextInt(4) == 0 ? random.nextInt(out.size()) : out.size() - 1);
-                    over.add(last);
-                    int what = random.nextInt(6);
-                    if (what == 0) {
-                        pass(1);
-                        last.message.again = true;
+                    DeliveryOutcome last =
+                            out.remove(random.nextInt(4) == 0 ? random.nextInt(out.size()) : out.size() - 1);
+                    finished.add(last);
+                    int action = random.nextInt(6);
+                    if (action == 0) {
+                        advance(1);
+                        last.message.redelivered = true;
                         out.add(leased(last.message, last.queue));
                     } else {
-                        gone.add(last.message.id);
-                        settled.left(last.queue, last.message, what > 1);
-                        last.acknowledgedAt = what > 1 ? time : -1;
+                        removed.add(last.message.id);
+                        settled.onRemoved(last.queue, last.message, action > 1);
+                        last.acknowledgedAt = action > 1 ? time : -1;
                     }
                 }
                 int from = id % 10 == 0
                         ? 0
-                        : Math.max(0, over.size() - 50); // checking all of them every time would be slow
-                check(over.subList(from, over.size()), gone, "seed %d, message %d".formatted(seed, id));
+                        : Math.max(0, finished.size() - 50); // checking all of them every time would be slow
+                check(finished.subList(from, finished.size()), removed, "seed %d, message %d".formatted(seed, id));
                 if (id % 100 == 0) {
-                    settled = read(written());
+                    settled = read(serialized());
                 }
             }
         }
     }
 
-    private Told leased(Tracked message, long queue) {
+    private DeliveryOutcome leased(TrackedMessage message, long queue) {
         message.entry = index;
-        return new Told(message, queue, index);
+        return new DeliveryOutcome(message, queue, index);
     }
 
-    private void check(List<Told> over, Set<Long> gone, String when) {
-        for (Told each : over) {
-            boolean ended = gone.contains(each.message.id) && settled.ended(each.queue, each.message.id, each.entry);
-            boolean acknowledged = each.acknowledgedAt >= 0;
-            if (ended != acknowledged && (!acknowledged || time - each.acknowledgedAt <= TWENTY_MINUTES)) {
-                fail("%s: %s ack of %d", when, acknowledged ? "the" : "no", each.message.id);
+    private void check(List<DeliveryOutcome> finished, Set<Long> removed, String when) {
+        for (DeliveryOutcome outcome : finished) {
+            boolean ended = removed.contains(outcome.message.id)
+                    && settled.wasAckedBy(outcome.queue, outcome.message.id, outcome.entry);
+            boolean acknowledged = outcome.acknowledgedAt >= 0;
+            if (ended != acknowledged && (!acknowledged || time - outcome.acknowledgedAt <= TWENTY_MINUTES)) {
+                fail("%s: %s ack of %d", when, acknowledged ? "the" : "no", outcome.message.id);
             }
         }
     }
@@ -108,41 +110,41 @@ class SettledDeliveriesTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
     @Tag("campaign")
-    void aThousandASecondAreKnownForTwentyMinutes(int sends) {
-        long most = 0;
+    void aThousandAcksPerSecondAreRetainedForTwentyMinutes(int sends) {
+        long maxAllocated = 0;
         long id = 0;
         for (int second = 0; second < 1_500; second++) {
-            pass(1_000);
+            advance(1_000);
             for (int i = 0; i < 1_000; i++) {
                 long before = ALLOCATED.getAsLong();
-                leaveAgain(++id, LongStream.range(id, id + sends).boxed().toList());
-                most = Math.max(most, ALLOCATED.getAsLong() - before);
+                ackRedelivery(++id, LongStream.range(id, id + sends).boxed().toList());
+                maxAllocated = Math.max(maxAllocated, ALLOCATED.getAsLong() - before);
             }
             long oldest = Math.max(1, id - 1_200_000 + 1);
-            assertThat(settled.ended(1, oldest, entry(oldest)))
+            assertThat(settled.wasAckedBy(1, oldest, entry(oldest)))
                     .as("in second %d", second)
                     .isTrue();
-            assertThat(settled.ended(1, oldest, entry(oldest) - 1)).isFalse();
+            assertThat(settled.wasAckedBy(1, oldest, entry(oldest) - 1)).isFalse();
         }
-        assertThat(most)
+        assertThat(maxAllocated)
                 .as("peak allocation per ack: copying megabytes would stall all other commands")
                 .isLessThan(200_000);
         assertThat(arrayBytes()).isBetween(1L << 20, MEMORY);
-        byte[] written = written();
-        assertThat(written.length).isLessThan(20 << 20);
-        settled = read(written);
-        assertThat(Arrays.equals(written(), written))
+        byte[] serialized = serialized();
+        assertThat(serialized.length).isLessThan(20 << 20);
+        settled = read(serialized);
+        assertThat(Arrays.equals(serialized(), serialized))
                 .as("the snapshot round-trips")
                 .isTrue();
-        assertThat(settled.ended(1, id, entry(id))).isTrue();
+        assertThat(settled.wasAckedBy(1, id, entry(id))).isTrue();
         assertThat(settled.sent(1, new Delivery(id, entry(id))) == null).isEqualTo(sends == 0);
 
-        pass(TWENTY_MINUTES + 120_000);
+        advance(TWENTY_MINUTES + 120_000);
         int full = settled.size();
-        pass(1_000);
+        advance(1_000);
         assertThat(full - settled.size()).as("records evicted by one entry").isBetween(1, 5_000);
         for (int entry = 0; entry < 3_000; entry++) {
-            pass(1_000);
+            advance(1_000);
         }
         assertThat(settled.size()).isZero();
         assertThat(arrayBytes()).as("after all records are evicted").isLessThan(100_000);
@@ -152,37 +154,37 @@ class SettledDeliveriesTest {
         return 2 * id;
     }
 
-    private void leaveAgain(long id, List<Long> sent) {
-        Tracked message = new Tracked(id, 1, id, 1, 0);
+    private void ackRedelivery(long id, List<Long> sent) {
+        TrackedMessage message = new TrackedMessage(id, 1, id, 1, 0);
         message.entry = entry(id);
-        message.again = true;
+        message.redelivered = true;
         if (!sent.isEmpty()) {
-            settled.acknowledged(1, new Delivery(id, message.entry), new SettledDeliveries.Sent(7, sent));
+            settled.recordAckWithSends(1, new Delivery(id, message.entry), new SettledDeliveries.Sent(7, sent));
         }
-        settled.left(1, message, true);
+        settled.onRemoved(1, message, true);
     }
 
     @Test
     @Tag("slow")
-    void whenThereAreTooManyTheOldestAreForgottenFirst() {
+    void oldestRecordsAreEvictedAtCapacity() {
         List<Long> sent = LongStream.rangeClosed(1, 100).boxed().toList();
         int many = 100_000;
         for (int id = 1; id <= many; id++) {
-            leaveAgain(id, sent);
+            ackRedelivery(id, sent);
         }
         assertThat(arrayBytes()).isBetween(MEMORY / 2, MEMORY);
         int first = 1;
         while (settled.sent(1, new Delivery(first, entry(first))) == null) {
-            assertThat(settled.ended(1, first, entry(first))).isFalse();
+            assertThat(settled.wasAckedBy(1, first, entry(first))).isFalse();
             first++;
         }
-        assertThat(many - first).isEqualTo(SettledRecords.ROOM / 104 - 1);
+        assertThat(many - first).isEqualTo(SettledRecords.CAPACITY / 104 - 1);
         for (int id = first; id <= many; id++) {
             assertThat(Objects.requireNonNull(settled.sent(1, new Delivery(id, entry(id))))
                             .ids())
                     .isEqualTo(sent);
         }
-        assertThat(settled.ended(2, 1, 1)).as("in another queue").isTrue();
+        assertThat(settled.wasAckedBy(2, 1, 1)).as("in another queue").isTrue();
     }
 
     /**
@@ -191,47 +193,47 @@ class SettledDeliveriesTest {
      */
     @Test
     @Tag("slow")
-    void neighboursAreFoundWithoutASearchForEachOne() {
+    void consecutiveSlotsAvoidRepeatedSearches() {
         int many = 100_000;
         long[] compared = {0};
-        SortedPlaces sorted = new SortedPlaces((place, other) -> {
+        SortedSlots sorted = new SortedSlots((slot, other) -> {
             compared[0]++;
-            return Integer.compare(place, other);
+            return Integer.compare(slot, other);
         });
         for (int first : new int[] {0, 2 * many, many}) { // the last range is inserted between the other two
-            for (int place = first; place < first + many; place++) {
-                assertThat(sorted.find(place)).isEqualTo(-1);
-                sorted.add(place);
+            for (int slot = first; slot < first + many; slot++) {
+                assertThat(sorted.find(slot)).isEqualTo(-1);
+                sorted.add(slot);
             }
         }
         int[] next = {0};
-        sorted.forEach(place -> assertThat(place).isEqualTo(next[0]++));
+        sorted.forEach(slot -> assertThat(slot).isEqualTo(next[0]++));
         assertThat(next[0]).isEqualTo(3 * many);
         for (int first : new int[] {many, 0, 2 * many}) {
-            for (int place = first; place < first + many; place++) {
-                sorted.remove(place);
+            for (int slot = first; slot < first + many; slot++) {
+                sorted.remove(slot);
             }
         }
         assertThat(sorted.isEmpty()).isTrue();
         assertThat(compared[0] / (6 * many)).as("comparisons per operation").isLessThan(5);
     }
 
-    private void pass(long millis) {
+    private void advance(long millis) {
         time += millis;
         index++;
         if (time >= settled.nextDue()) {
-            settled.pass(index, time, Rules.Limits.USUAL.settledLeaving());
+            settled.evictExpired(index, time, Rules.Limits.DEFAULT.maxSettledEvictions());
         }
     }
 
-    private byte[] written() {
+    private byte[] serialized() {
         WireWriter out = new WireWriter(100);
         settled.write(out);
         return out.toByteArray();
     }
 
-    private static SettledDeliveries read(byte[] written) {
-        WireReader in = new WireReader("settled deliveries", written);
+    private static SettledDeliveries read(byte[] serialized) {
+        WireReader in = new WireReader("settled deliveries", serialized);
         SettledDeliveries read = SettledDeliveries.read(in);
         in.end();
         return read;
@@ -239,12 +241,12 @@ class SettledDeliveriesTest {
 
     /** Returns the total size of the arrays that store the records. */
     private long arrayBytes() {
-        long bytes = 8L * settled.records.pieces.length;
-        for (long[] piece : settled.records.pieces) {
-            bytes += piece == null ? 0 : 8L * piece.length;
+        long bytes = 8L * settled.records.chunks.length;
+        for (long[] chunk : settled.records.chunks) {
+            bytes += chunk == null ? 0 : 8L * chunk.length;
         }
-        for (SortedPlaces.Block block : settled.records.byMessage.blocks) {
-            bytes += 4L * block.places.length;
+        for (SortedSlots.Block block : settled.records.byMessage.blocks) {
+            bytes += 4L * block.slots.length;
         }
         return bytes;
     }

@@ -21,7 +21,7 @@ public final class StateFuzzTargets {
                 seeds,
                 bytes -> {
                     byte[] written = StateSnapshot.write(StateSnapshot.read(bytes, Rules::of));
-                    return InterimLevels.has(bytes[0]) ? bytes : written; // interim levels are no longer written
+                    return InterimLevels.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);
     }

@@ -2,7 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.internal.queue.PlainModel.Mistake;
+import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -33,17 +33,17 @@ class StateModelTest {
     private static final int MAX_QUEUES = 4;
     private static final int STEPS = 300;
     private static final long NEVER_SENT = 1L << 60;
-    private static final UUID PASSING = new UUID(9, 9);
+    private static final UUID TIMER_NODE = new UUID(9, 9);
     private static final int SEEDS = Integer.getInteger("seeds", 12);
 
     @Test
-    void theStateIsThePlainModelAndItsSnapshotIsAllOfIt() {
+    void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
         for (long seed = one == null ? 0 : one; seed < (one == null ? SEEDS : one + 1); seed++) {
-            Run run = new Run(seed, Mistake.NONE);
+            Run run = new Run(seed, InjectedBug.NONE);
             try {
-                run.play();
+                run.run();
                 tried.addAll(run.tried);
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
@@ -55,20 +55,20 @@ class StateModelTest {
     }
 
     /** Starts with the seeds that detect bugs that few others do. */
-    private static LongStream seeds(int most) {
-        return LongStream.concat(LongStream.of(19, 16, 17, 7), LongStream.range(0, most));
+    private static LongStream seeds(int count) {
+        return LongStream.concat(LongStream.of(19, 16, 17, 7), LongStream.range(0, count));
     }
 
     /** The scenarios would detect each of these bugs if the real state had it. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
-    void aWrongRuleIsNoticed(Mistake mistake) {
+    void injectedBugIsDetected(InjectedBug bug) {
         assertThat(seeds(40)).as("seeds that detect it").anyMatch(seed -> {
             try {
-                new Run(seed, mistake).play();
+                new Run(seed, bug).run();
                 return false;
-            } catch (AssertionError noticed) {
+            } catch (AssertionError detected) {
                 return true;
             }
         });
@@ -79,11 +79,11 @@ class StateModelTest {
      * so this uses tiny ones: exceeding them must not be observable.
      */
     @Test
-    void nobodyNoticesTheLimitsOfOneEntry() {
+    void perEntryLimitsAreNotObservable() {
         for (long seed = 0; seed < SEEDS; seed++) {
-            Run run = new Run(seed, Mistake.NONE, TinyLimits.RIGHT);
+            Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
-                run.play();
+                run.run();
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
@@ -94,12 +94,12 @@ class StateModelTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "RIGHT")
     @Tag("slow")
-    void aRuleThatLosesSomethingBeyondALimitIsNoticed(TinyLimits rules) {
+    void ruleThatLosesDataBeyondALimitIsDetected(TinyLimits rules) {
         assertThat(seeds(100)).as("seeds that detect it").anyMatch(seed -> {
             try {
-                new Run(seed, Mistake.NONE, rules).play();
+                new Run(seed, InjectedBug.NONE, rules).run();
                 return false;
-            } catch (AssertionError noticed) {
+            } catch (AssertionError detected) {
                 return true;
             }
         });
@@ -107,33 +107,33 @@ class StateModelTest {
 
     private enum TinyLimits implements IntFunction<Rules> {
         RIGHT(true, true, 65_536),
-        KEYS_THAT_WERE_OVER_COME_BACK(false, true, 65_536),
-        FEW_SURVIVORS_OF_A_PURGE_COME_BACK(true, false, 65_536),
-        WHAT_COMES_BACK_LATE_IS_NEW(true, false, 3);
+        EXPIRED_KEYS_REVIVE(false, true, 65_536),
+        FEW_PURGE_SURVIVORS_RETURNABLE(true, false, 65_536),
+        LATE_RETURN_LOSES_METADATA(true, false, 3);
 
-        private final boolean keysEndOnce;
-        private final boolean countsInRuns;
+        private final boolean keysStayExpired;
+        private final boolean usesRuns;
         private final int taken;
 
-        TinyLimits(boolean keysEndOnce, boolean countsInRuns, int taken) {
-            this.keysEndOnce = keysEndOnce;
-            this.countsInRuns = countsInRuns;
+        TinyLimits(boolean keysStayExpired, boolean usesRuns, int taken) {
+            this.keysStayExpired = keysStayExpired;
+            this.usesRuns = usesRuns;
             this.taken = taken;
         }
 
         @Override
         public Rules apply(int level) {
-            Rules usual = Rules.of(level);
+            Rules defaults = Rules.of(level);
             return new Rules(
-                    usual.groups(),
-                    usual.purgesWhatIsOut(),
-                    usual.checksTimes(),
-                    usual.countsInRuns() && countsInRuns,
-                    usual.rewritesInPlace(),
-                    usual.sharesStretches(),
-                    usual.keysEndOnce() && keysEndOnce,
-                    usual.namesRefused(),
-                    usual.marksTraces(),
+                    defaults.groups(),
+                    defaults.purgesTakenMessages(),
+                    defaults.checksTimes(),
+                    defaults.usesRuns() && usesRuns,
+                    defaults.rewritesInPlace(),
+                    defaults.sharesBucketBudget(),
+                    defaults.keysStayExpired() && keysStayExpired,
+                    defaults.reportsRefusedPosition(),
+                    defaults.fingerprintsTraceHeaders(),
                     new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken));
         }
     }
@@ -141,7 +141,7 @@ class StateModelTest {
     /** One scenario. Batches pass through the wire format. */
     private static final class Run implements Changes {
         private final Random random;
-        private final PlainModel model;
+        private final ReferenceModel model;
         private final IntFunction<Rules> rules;
         private final QueueState state;
         private QueueState restored;
@@ -152,15 +152,15 @@ class StateModelTest {
         /** Built from the reported changes: the live bodies by body queue and number, and the stats by queue name. */
         private final Map<List<Long>, MessageBody> bodies = new HashMap<>();
 
-        private final Map<String, QueueFigures> figures = new TreeMap<>();
+        private final Map<String, ReplicatedQueueStats> statsByQueue = new TreeMap<>();
         /** All deliveries so far, by queue uid. */
-        private final Map<Long, List<DeliveryCommand.Delivery>> given = new HashMap<>();
+        private final Map<Long, List<DeliveryCommand.Delivery>> deliveriesByQueue = new HashMap<>();
 
         private byte[] encoded = new byte[0];
         private long index;
 
         /** Whether the scenario occasionally idles for minutes, to test how long acks are retained. */
-        private final boolean rests;
+        private final boolean idles;
 
         private long pauses;
 
@@ -168,26 +168,26 @@ class StateModelTest {
 
         private record Sent(long epoch, byte[] batch, List<Result> results) {}
 
-        Run(long seed, Mistake mistake) {
-            this(seed, mistake, Rules::of);
+        Run(long seed, InjectedBug bug) {
+            this(seed, bug, Rules::of);
         }
 
-        Run(long seed, Mistake mistake, IntFunction<Rules> rules) {
+        Run(long seed, InjectedBug bug, IntFunction<Rules> rules) {
             this.rules = rules;
             state = new QueueState(MAX_QUEUES, rules);
             restored = new QueueState(MAX_QUEUES, rules);
-            model = new PlainModel(MAX_QUEUES, mistake);
+            model = new ReferenceModel(MAX_QUEUES, bug);
             random = new Random(seed);
-            rests = seed % 2 == 1;
+            idles = seed % 2 == 1;
         }
 
-        void play() {
+        void run() {
             for (int step = 0; step < STEPS; step++) {
                 int member = random.nextInt(3);
                 if (random.nextInt(100) == 0) {
-                    beginFromBackups();
+                    restoreFromBackups();
                 }
-                pauses += rests && random.nextInt(30) == 0 ? random.nextInt(1_500_000) : 0;
+                pauses += idles && random.nextInt(30) == 0 ? random.nextInt(1_500_000) : 0;
                 switch (random.nextInt(12)) {
                     case 0 -> repeat(member);
                     case 1 -> skipAhead(member);
@@ -198,36 +198,36 @@ class StateModelTest {
             }
         }
 
-        private void beginFromBackups() {
-            for (QueueState each : List.of(state, restored)) {
-                each.moveCalendar(0);
-                each.restored();
+        private void restoreFromBackups() {
+            for (QueueState item : List.of(state, restored)) {
+                item.advanceWallClock(0);
+                item.onRestoredFromBackup();
             }
-            model.restored();
-            state.allFigures().forEach(now -> figures.put(now.name(), now));
+            model.onRestoredFromBackup();
+            state.allStats().forEach(now -> statsByQueue.put(now.name(), now));
         }
 
         private void propose(int member) {
             CommandBatch batch = batch(member, serial(member) + 1);
             byte[] bytes = CommandCodec.encode(batch);
             index += 1 + random.nextInt(3);
-            passAll();
+            expireAllDue();
             Outcome outcome = applyNow(bytes);
-            model.pass(index, time());
+            model.advance(index, time());
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
             assertThat(outcome).isEqualTo(new Outcome.Applied(expected));
-            expected.forEach(this::note);
+            expected.forEach(this::recordDeliveries);
             sent.get(member).add(new Sent(epochs[member], bytes, expected));
         }
 
         /**
          * Applies entries with the same timestamp until nothing is due, because one entry may not expire everything.
          */
-        private void passAll() {
-            while (state.due(time()) != null) {
+        private void expireAllDue() {
+            while (state.findDueQueue(time()) != null) {
                 Command pass = new DeliveryCommand.PassTime("none");
-                long serial = state.lastSerial(PASSING, 1) + 1;
-                applyNow(CommandCodec.encode(new CommandBatch(PASSING, 1, serial, List.of(pass))));
+                long serial = state.lastSerial(TIMER_NODE, 1) + 1;
+                applyNow(CommandCodec.encode(new CommandBatch(TIMER_NODE, 1, serial, List.of(pass))));
                 index++;
                 pauses -= 10;
             }
@@ -237,10 +237,11 @@ class StateModelTest {
             return index * 10 + pauses;
         }
 
-        private void note(Result result) {
+        private void recordDeliveries(Result result) {
             if (result instanceof Result.Leased leased) {
                 for (int i = 0; i < leased.count(); i++) {
-                    given.computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
+                    deliveriesByQueue
+                            .computeIfAbsent(leased.queueUid(), uid -> new ArrayList<>())
                             .add(new DeliveryCommand.Delivery(leased.firstId() + i, leased.entry()));
                 }
             }
@@ -257,7 +258,7 @@ class StateModelTest {
             if (old.epoch() < state.sessions().get(node(member)).epoch()) {
                 assertThat(outcome).isInstanceOf(Outcome.Fenced.class);
             } else {
-                List<Result> kept = back < QueueState.KEPT_ANSWERS ? old.results() : null;
+                List<Result> kept = back < QueueState.MAX_CACHED_RESULTS ? old.results() : null;
                 assertThat(outcome).isEqualTo(new Outcome.Duplicate(kept));
             }
         }
@@ -279,19 +280,19 @@ class StateModelTest {
 
         private Outcome applyNow(byte[] bytes) {
             encoded = bytes;
-            List<String> told = new ArrayList<>();
-            List<String> toldByTwin = new ArrayList<>();
-            Outcome outcome = state.apply(index, time(), CommandCodec.decode(bytes), writtenDown(told, this));
+            List<String> calls = new ArrayList<>();
+            List<String> twinCalls = new ArrayList<>();
+            Outcome outcome = state.apply(index, time(), CommandCodec.decode(bytes), recording(calls, this));
             Outcome twin =
-                    restored.apply(index, time(), CommandCodec.decode(bytes), writtenDown(toldByTwin, Changes.NONE));
+                    restored.apply(index, time(), CommandCodec.decode(bytes), recording(twinCalls, Changes.NONE));
             assertThat(twin).isEqualTo(outcome);
-            assertThat(toldByTwin).isEqualTo(told);
+            assertThat(twinCalls).isEqualTo(calls);
             assertThat(restored.nextDue()).isEqualTo(state.nextDue());
             return outcome;
         }
 
         /** Returns a proxy that records all calls and forwards them. */
-        private static Changes writtenDown(List<String> calls, Changes to) {
+        private static Changes recording(List<String> calls, Changes to) {
             return (Changes) Proxy.newProxyInstance(
                     Changes.class.getClassLoader(), new Class<?>[] {Changes.class}, (proxy, method, arguments) -> {
                         calls.add(method.getName() + Arrays.toString(arguments));
@@ -308,26 +309,29 @@ class StateModelTest {
             restored = StateSnapshot.read(restored.snapshot(), rules);
             assertThat(restored.snapshot()).isEqualTo(snapshot);
             assertThat(restored.hash()).isEqualTo(state.hash());
-            assertThat(restored.allFigures()).isEqualTo(state.allFigures());
-            assertThat(state.allFigures()).isEqualTo(List.copyOf(figures.values()));
-            assertThat(figures.keySet()).isEqualTo(model.queues.keySet());
-            model.queues.forEach((name, queue) -> assertThat(figures.get(name)).isEqualTo(plainFigures(name, queue)));
+            assertThat(restored.allStats()).isEqualTo(state.allStats());
+            assertThat(state.allStats()).isEqualTo(List.copyOf(statsByQueue.values()));
+            assertThat(statsByQueue.keySet()).isEqualTo(model.queues.keySet());
+            model.queues.forEach(
+                    (name, queue) -> assertThat(statsByQueue.get(name)).isEqualTo(expectedStats(name, queue)));
             model.queues.forEach(this::compare);
             Map<Long, Long> first = new HashMap<>();
             bodies.keySet().forEach(body -> first.merge(body.get(0), body.get(1), Math::min));
-            assertThat(wanted())
+            assertThat(liveBodies())
                     .as("the head of each body queue is released as soon as it is unused")
                     .containsAll(first.entrySet().stream()
-                            .map(each -> List.of(each.getKey(), each.getValue()))
+                            .map(item -> List.of(item.getKey(), item.getValue()))
                             .toList());
         }
 
-        private void compare(String name, PlainModel.PlainQueue queue) {
-            assertThat(figures.get(name)).extracting(QueueFigures::sent).isEqualTo(queue.sent);
+        private void compare(String name, ReferenceModel.ModelQueue queue) {
+            assertThat(statsByQueue.get(name))
+                    .extracting(ReplicatedQueueStats::sent)
+                    .isEqualTo(queue.sent);
             List<StoredMessage> all = state.messages(name, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE);
             assertThat(all.stream().map(StoredMessage::id).toList()).isEqualTo(List.copyOf(queue.messages.keySet()));
             for (StoredMessage message : all) {
-                PlainModel.Message plain = queue.messages.get(message.id());
+                ReferenceModel.Message plain = queue.messages.get(message.id());
                 assertThat(message.state()).isEqualTo(plain.state);
                 assertThat(message.until()).isEqualTo(plain.until);
                 assertThat(message.deliveries()).isEqualTo(plain.deliveries);
@@ -339,23 +343,23 @@ class StateModelTest {
             }
         }
 
-        private Set<List<Long>> wanted() {
-            Set<List<Long>> wanted = new HashSet<>();
-            for (PlainModel.PlainQueue queue : model.queues.values()) {
-                for (PlainModel.Message message : queue.messages.values()) {
-                    wanted.add(List.of(message.bodyQueue, message.body));
-                    wanted.add(List.of(queue.laterUid, message.errorBody));
+        private Set<List<Long>> liveBodies() {
+            Set<List<Long>> liveBodies = new HashSet<>();
+            for (ReferenceModel.ModelQueue queue : model.queues.values()) {
+                for (ReferenceModel.Message message : queue.messages.values()) {
+                    liveBodies.add(List.of(message.bodyQueue, message.body));
+                    liveBodies.add(List.of(queue.secondaryUid, message.errorBody));
                 }
             }
-            return wanted;
+            return liveBodies;
         }
 
         /** The backlog is short enough here for bytes and times to be exact. */
-        private static QueueFigures plainFigures(String name, PlainModel.PlainQueue queue) {
-            List<PlainModel.Message> ready = queue.in(state -> state == StoredState.READY);
-            List<PlainModel.Message> toBeHad = queue.ready();
-            PlainModel.Message head = toBeHad.isEmpty() ? null : toBeHad.get(0);
-            return new QueueFigures(
+        private static ReplicatedQueueStats expectedStats(String name, ReferenceModel.ModelQueue queue) {
+            List<ReferenceModel.Message> ready = queue.in(state -> state == StoredState.READY);
+            List<ReferenceModel.Message> available = queue.ready();
+            ReferenceModel.Message head = available.isEmpty() ? null : available.get(0);
+            return new ReplicatedQueueStats(
                     name,
                     queue.uid,
                     ready.size(),
@@ -367,17 +371,17 @@ class StateModelTest {
                     queue.purged,
                     queue.putBack,
                     queue.refused,
-                    new QueueFigures.Deliveries(
+                    new ReplicatedQueueStats.Deliveries(
                             queue.in(state -> state == StoredState.LEASED).size(),
                             queue.in(state -> state == StoredState.DELAYED).size(),
                             queue.in(StoredState::isDead).size(),
-                            ready.size() - toBeHad.size(),
+                            ready.size() - available.size(),
                             queue.acked.size(),
                             queue.redelivered,
-                            queue.setAside,
+                            queue.deadLettered,
                             queue.expired,
-                            head != null && head.known),
-                    QueueFigures.Settings.of(queue::set));
+                            head != null && head.tracked),
+                    ReplicatedQueueStats.Settings.of(queue::setting));
         }
 
         @Override
@@ -408,12 +412,12 @@ class StateModelTest {
         @Override
         public void queueDropped(long queueUid, String queue) {
             bodies.keySet().removeIf(body -> body.get(0) == queueUid);
-            figures.remove(queue);
+            statsByQueue.remove(queue);
         }
 
         @Override
-        public void figures(QueueFigures now) {
-            figures.put(now.name(), now);
+        public void stats(ReplicatedQueueStats now) {
+            statsByQueue.put(now.name(), now);
         }
 
         private CommandBatch batch(int member, long serial) {
@@ -465,8 +469,8 @@ class StateModelTest {
                             uid(queue),
                             deliveries(queue).get(0),
                             List.of(
-                                    new SendingCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed()),
-                                    new SendingCommand.To("q" + random.nextInt(MAX_QUEUES + 1), timed())));
+                                    new SendingCommand.TargetedSend("q" + random.nextInt(MAX_QUEUES + 1), timed()),
+                                    new SendingCommand.TargetedSend("q" + random.nextInt(MAX_QUEUES + 1), timed())));
                 case 4, 5, 6, 7 -> new Command.Take(queue, 1 + random.nextInt(4), random.nextInt(3) * 10L);
                 case 8, 9, 10, 11 -> putBack(queue);
                 case 12, 13, 14, 15, 16, 17 ->
@@ -489,10 +493,10 @@ class StateModelTest {
         }
 
         /** Returns a message that usually has the queue's default delay and TTL. */
-        private SendingCommand.Sending timed() {
+        private SendingCommand.OutgoingMessage timed() {
             MessageBody message = plain();
-            boolean own = message.sentAtMillis() < 2;
-            return new SendingCommand.Sending(message, own ? 300 : -1, own ? 600 : -1);
+            boolean hasOwnTimes = message.sentAtMillis() < 2;
+            return new SendingCommand.OutgoingMessage(message, hasOwnTimes ? 300 : -1, hasOwnTimes ? 600 : -1);
         }
 
         /** Has few distinct contents, so that a retry often matches the original. */
@@ -501,7 +505,7 @@ class StateModelTest {
         }
 
         private Command sendEach(String queue) {
-            List<SendingCommand.Sending> sendings = new ArrayList<>();
+            List<SendingCommand.OutgoingMessage> sendings = new ArrayList<>();
             for (int i = 0; i <= random.nextInt(3); i++) {
                 int key = random.nextInt(12);
                 boolean grouped = random.nextBoolean();
@@ -511,7 +515,7 @@ class StateModelTest {
                         grouped ? Map.of(MessageBody.GROUP, "g" + key % 3) : Map.of(),
                         random.nextInt(100_000),
                         key < 6 ? "k" + key + grouped : null);
-                sendings.add(new SendingCommand.Sending(
+                sendings.add(new SendingCommand.OutgoingMessage(
                         message,
                         grouped ? random.nextInt(2) - 1 : Math.max(-1, random.nextInt(4) * 200L - 1),
                         Math.max(-1, random.nextInt(5) * 300L - 300)));
@@ -520,12 +524,12 @@ class StateModelTest {
         }
 
         private long uid(String name) {
-            PlainModel.PlainQueue queue = model.queues.get(name);
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
             return queue == null || random.nextInt(20) == 0 ? 1 + random.nextInt(9) : queue.uid;
         }
 
         private long anyId(String name) {
-            PlainModel.PlainQueue queue = model.queues.get(name);
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
             List<Long> ids = queue == null ? List.of() : List.copyOf(queue.messages.keySet());
             return ids.isEmpty() || random.nextInt(5) == 0
                     ? 1 + random.nextInt(300)
@@ -537,18 +541,18 @@ class StateModelTest {
          * have been evicted.
          */
         private List<DeliveryCommand.Delivery> deliveries(String name) {
-            PlainModel.PlainQueue queue = model.queues.get(name);
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
             long next = time() + 30; // an upper bound on the time of the next batch
             List<DeliveryCommand.Delivery> all = queue == null
                     ? List.of()
-                    : given.getOrDefault(queue.uid, List.of()).stream()
+                    : deliveriesByQueue.getOrDefault(queue.uid, List.of()).stream()
                             .filter(delivery -> !model.ackedBefore(queue, delivery, next - 1_200_000))
                             .toList();
-            List<DeliveryCommand.Delivery> some = new ArrayList<>();
+            List<DeliveryCommand.Delivery> chosen = new ArrayList<>();
             for (int i = 0; i < 1 + random.nextInt(3) && !all.isEmpty(); i++) {
-                some.add(all.get(Math.max(0, all.size() - 1 - random.nextInt(12))));
+                chosen.add(all.get(Math.max(0, all.size() - 1 - random.nextInt(12))));
             }
-            return some.isEmpty() ? List.of(new DeliveryCommand.Delivery(NEVER_SENT, 1)) : some;
+            return chosen.isEmpty() ? List.of(new DeliveryCommand.Delivery(NEVER_SENT, 1)) : chosen;
         }
 
         private Command nack(String queue) {
@@ -556,14 +560,14 @@ class StateModelTest {
                     queue,
                     uid(queue),
                     deliveries(queue),
-                    DeliveryCommand.Ending.values()[random.nextInt(3)],
+                    DeliveryCommand.NackType.values()[random.nextInt(3)],
                     random.nextInt(3) * 500L,
                     random.nextBoolean() ? message() : null);
         }
 
         private Command rewrite(String name) {
-            PlainModel.PlainQueue queue = model.queues.get(name);
-            PlainModel.Message message = queue == null ? null : queue.messages.get(anyId(name));
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            ReferenceModel.Message message = queue == null ? null : queue.messages.get(anyId(name));
             if (message == null) {
                 return new DeliveryCommand.PassTime(name);
             }
@@ -574,7 +578,7 @@ class StateModelTest {
                     List.of(
                             ofError
                                     ? new DeliveryCommand.Rewritten(
-                                            message.id, queue.laterUid, message.errorBody, message.error)
+                                            message.id, queue.secondaryUid, message.errorBody, message.error)
                                     : new DeliveryCommand.Rewritten(
                                             message.id, message.bodyQueue, message.body, message.content)));
         }
@@ -585,10 +589,10 @@ class StateModelTest {
 
         /** Mostly returns taken messages, but sometimes an id not yet sent, or uses the uid of another queue. */
         private Command putBack(String name) {
-            PlainModel.PlainQueue queue = model.queues.get(name);
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
             TreeMap<Long, MessageBody> back = new TreeMap<>();
             if (queue != null) {
-                queue.out.forEach((id, message) -> {
+                queue.returnable.forEach((id, message) -> {
                     if (random.nextInt(3) == 0) {
                         back.put(id, message.content);
                     }
@@ -602,7 +606,7 @@ class StateModelTest {
                     name,
                     uid,
                     back.entrySet().stream()
-                            .map(each -> new Command.Returned(each.getKey(), each.getValue()))
+                            .map(item -> new Command.Returned(item.getKey(), item.getValue()))
                             .toList());
         }
 
@@ -621,9 +625,9 @@ class StateModelTest {
 
     @Test
     @Tag("slow")
-    void damagedSnapshotsAreRefusedOrReadAsTheyStand() {
-        Run run = new Run(1, Mistake.NONE);
-        run.play();
+    void corruptedSnapshotsAreRejectedOrRoundTrip() {
+        Run run = new Run(1, InjectedBug.NONE);
+        run.run();
         byte[] snapshot = run.state.snapshot();
         int refused = 0;
         for (long seed = 0; seed < 20_000; seed++) {

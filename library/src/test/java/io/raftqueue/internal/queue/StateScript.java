@@ -30,10 +30,10 @@ final class StateScript implements Changes {
     private long index;
 
     /** The offset in milliseconds of cluster time from its default of one second per batch. */
-    private long ahead;
+    private long timeOffset;
 
     /** The offset in seconds of the senders' clocks from cluster time. */
-    private long clocksAhead;
+    private long senderClockOffset;
 
     private String node = "n1";
     private int level = CommandCodec.LEVEL;
@@ -41,11 +41,11 @@ final class StateScript implements Changes {
     private final Map<String, byte[]> batches = new TreeMap<>();
     private final Map<String, String> bodies = new TreeMap<>();
     private final List<String> changes = new ArrayList<>();
-    private final Map<String, QueueFigures> told = new TreeMap<>();
-    private final Set<Class<?>> played = new HashSet<>();
+    private final Map<String, ReplicatedQueueStats> lastStats = new TreeMap<>();
+    private final Set<Class<?>> usedCommands = new HashSet<>();
 
     /** Executes one line of the script and returns its result. */
-    String play(String line) {
+    String execute(String line) {
         state = QueueState.restore(state.snapshot());
         List<String> words = List.of(line.split(" +"));
         List<String> arguments = words.subList(1, words.size());
@@ -63,23 +63,23 @@ final class StateScript implements Changes {
                 epochs.put(node, epoch() + 1);
                 yield "epoch " + epoch();
             }
-            case "ghost" -> ghost(line.substring("ghost ".length()));
+            case "ghost" -> applyFromPreviousEpoch(line.substring("ghost ".length()));
             case "dup" -> apply(batches.get(batchName(epoch(), Long.parseLong(arguments.get(0)))));
             case "gap" -> apply(encode(epoch(), Long.parseLong(arguments.get(0)), List.of("send q lost")));
             case "members" -> members(arguments);
             case "restored" -> {
-                state.restored();
+                state.onRestoredFromBackup();
                 yield "ok";
             }
             case "figures" -> figures(arguments.get(0));
-            case "queues" -> orNone(state.allFigures().stream().map(QueueFigures::name));
+            case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
             case "at" -> {
-                ahead = Long.parseLong(arguments.get(0)) * 1_000 - 1_000 * (index + 1);
+                timeOffset = Long.parseLong(arguments.get(0)) * 1_000 - 1_000 * (index + 1);
                 yield "ok";
             }
             case "clocks" -> {
-                clocksAhead = Long.parseLong(arguments.get(0));
+                senderClockOffset = Long.parseLong(arguments.get(0));
                 yield "ok";
             }
             case "waiting" -> waiting(arguments.get(0), Integer.parseInt(arguments.get(1)));
@@ -96,7 +96,7 @@ final class StateScript implements Changes {
     }
 
     /** Applies a batch from the member's previous epoch. */
-    private String ghost(String command) {
+    private String applyFromPreviousEpoch(String command) {
         return apply(encode(epoch() - 1, 1, List.of(command)));
     }
 
@@ -105,12 +105,12 @@ final class StateScript implements Changes {
         index++;
         CommandBatch batch = CommandCodec.decode(encoded);
         keepBodies(encoded);
-        Outcome outcome = state.apply(index, 1_000 * index + ahead, batch, this);
+        Outcome outcome = state.apply(index, 1_000 * index + timeOffset, batch, this);
         if (outcome instanceof Outcome.Applied applied) {
             return text(applied.results());
         } else if (outcome instanceof Outcome.Duplicate duplicate) {
-            List<Result> kept = duplicate.results();
-            return kept == null ? "duplicate, answer not kept" : "duplicate of: " + text(kept);
+            List<Result> cached = duplicate.results();
+            return cached == null ? "duplicate, answer not kept" : "duplicate of: " + text(cached);
         } else if (outcome instanceof Outcome.Gap gap) {
             return "gap, " + gap.expectedSerial() + " expected";
         } else if (outcome instanceof Outcome.Fenced fenced) {
@@ -127,13 +127,13 @@ final class StateScript implements Changes {
 
     private byte[] encode(long epoch, long serial, List<String> commands) {
         List<Command> parsed = commands.stream().map(this::command).toList();
-        parsed.forEach(command -> played.add(command.getClass()));
+        parsed.forEach(command -> usedCommands.add(command.getClass()));
         return CommandCodec.encode(new CommandBatch(level, uuid(node), epoch, serial, parsed));
     }
 
     /** Returns the command types that the script used. */
-    Set<Class<?>> played() {
-        return played;
+    Set<Class<?>> usedCommands() {
+        return usedCommands;
     }
 
     private Command command(String line) {
@@ -166,9 +166,9 @@ final class StateScript implements Changes {
                         words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
                         7);
             case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words[2]));
-            case "nack" -> nack(words, DeliveryCommand.Ending.RETRY);
-            case "release" -> nack(words, DeliveryCommand.Ending.RELEASE);
-            case "reject" -> nack(words, DeliveryCommand.Ending.REJECT);
+            case "nack" -> nack(words, DeliveryCommand.NackType.RETRY);
+            case "release" -> nack(words, DeliveryCommand.NackType.RELEASE);
+            case "reject" -> nack(words, DeliveryCommand.NackType.REJECT);
             case "extend" ->
                 new DeliveryCommand.Extend(
                         queue,
@@ -200,20 +200,20 @@ final class StateScript implements Changes {
                         Arrays.stream(words)
                                 .skip(3)
                                 .map(word -> word.split("=", 2))
-                                .map(parts -> new SendingCommand.To(parts[0], sending(parts[1])))
+                                .map(parts -> new SendingCommand.TargetedSend(parts[0], sending(parts[1])))
                                 .toList());
             default -> throw new IllegalArgumentException("no such command: " + line);
         };
     }
 
     /** Parses TEXT, optionally followed by =GROUP, :KEY, ~TTL, +DELAY. */
-    private SendingCommand.Sending sending(String word) {
+    private SendingCommand.OutgoingMessage sending(String word) {
         Matcher parts = SENDING.matcher(word);
         if (!parts.matches()) {
             throw new IllegalArgumentException("no such message: " + word);
         }
         MessageBody plain = message(parts.group(1));
-        return new SendingCommand.Sending(
+        return new SendingCommand.OutgoingMessage(
                 new MessageBody(
                         plain.payload(),
                         plain.contentType(),
@@ -235,14 +235,14 @@ final class StateScript implements Changes {
     }
 
     private long uid(String queue) {
-        QueueFigures figures = state.figures(queue);
-        return figures == null ? 1 : figures.uid();
+        ReplicatedQueueStats stats = state.stats(queue);
+        return stats == null ? 1 : stats.uid();
     }
 
     /** Parses a comma-separated list of ID@BATCH. */
     private static List<DeliveryCommand.Delivery> deliveries(String word) {
         return Arrays.stream(word.split(","))
-                .map(each -> each.split("@"))
+                .map(item -> item.split("@"))
                 .map(parts -> new DeliveryCommand.Delivery(Long.parseLong(parts[0]), Long.parseLong(parts[1])))
                 .toList();
     }
@@ -250,7 +250,7 @@ final class StateScript implements Changes {
     /**
      * @param words may end with the delay in seconds (- for the queue's setting) and the error text
      */
-    private Command nack(String[] words, DeliveryCommand.Ending ending) {
+    private Command nack(String[] words, DeliveryCommand.NackType ending) {
         long delay = words.length < 4 || words[3].equals("-") ? -1 : 1_000 * Long.parseLong(words[3]);
         return new DeliveryCommand.Nack(
                 words[1],
@@ -272,7 +272,11 @@ final class StateScript implements Changes {
 
     private MessageBody message(String text) {
         return new MessageBody(
-                text.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 1_000 * (index + 1 + clocksAhead), null);
+                text.getBytes(StandardCharsets.UTF_8),
+                "text/plain",
+                Map.of(),
+                1_000 * (index + 1 + senderClockOffset),
+                null);
     }
 
     private String text(List<Result> results) {
@@ -345,7 +349,7 @@ final class StateScript implements Changes {
     }
 
     private String figures(String queue) {
-        QueueFigures f = state.figures(queue);
+        ReplicatedQueueStats f = state.stats(queue);
         if (f == null) {
             return "no such queue";
         }
@@ -386,7 +390,7 @@ final class StateScript implements Changes {
     @Override
     public void queueDropped(long queueUid, String queue) {
         changes.add("dropped " + queue + " #" + queueUid);
-        told.remove(queue);
+        lastStats.remove(queue);
     }
 
     @Override
@@ -395,9 +399,9 @@ final class StateScript implements Changes {
     }
 
     @Override
-    public void figures(QueueFigures figures) {
-        boolean more = figures.offersMore(told.put(figures.name(), figures));
-        changes.add("figures " + figures.name() + " " + figures.depth() + (more ? " more" : ""));
+    public void stats(ReplicatedQueueStats stats) {
+        boolean more = stats.hasMoreAvailableThan(lastStats.put(stats.name(), stats));
+        changes.add("figures " + stats.name() + " " + stats.depth() + (more ? " more" : ""));
     }
 
     private static String orNone(Stream<String> items) {

@@ -23,7 +23,7 @@ class StateScriptsTest {
     @TestFactory
     Stream<DynamicTest> scripts() throws IOException, URISyntaxException {
         return files().stream()
-                .map(script -> DynamicTest.dynamicTest(script.getFileName().toString(), () -> play(script)));
+                .map(script -> DynamicTest.dynamicTest(script.getFileName().toString(), () -> runScript(script)));
     }
 
     private static List<Path> files() throws IOException, URISyntaxException {
@@ -40,33 +40,33 @@ class StateScriptsTest {
     /** A new command must be demonstrated in a script. */
     @Test
     void everyCommandIsInAScript() throws IOException, URISyntaxException {
-        Set<Class<?>> played = new HashSet<>();
+        Set<Class<?>> usedCommands = new HashSet<>();
         for (Path script : files()) {
-            played.addAll(play(script));
+            usedCommands.addAll(runScript(script));
         }
-        played.add(DeliveryCommand.Rewrite.class); // has no effect that a script could show
-        assertThat(played).containsExactlyInAnyOrder(GoldenCommandsTest.commands());
+        usedCommands.add(DeliveryCommand.Rewrite.class); // has no effect that a script could show
+        assertThat(usedCommands).containsExactlyInAnyOrder(GoldenCommandsTest.commands());
     }
 
     /** Runs a script and returns the command types that it used. */
-    private static Set<Class<?>> play(Path file) {
+    private static Set<Class<?>> runScript(Path file) {
         StateScript script = new StateScript();
-        List<String> surprises = new ArrayList<>();
+        List<String> mismatches = new ArrayList<>();
         List<String> lines = lines(file);
         for (int i = 0; i < lines.size(); i++) {
             int arrow = lines.get(i).indexOf(ARROW);
             if (arrow >= 0) {
                 String operation = lines.get(i).substring(0, arrow).strip();
                 String expected = lines.get(i).substring(arrow + ARROW.length()).strip();
-                String actual = script.play(operation);
+                String actual = script.execute(operation);
                 if (!actual.equals(expected)) {
-                    surprises.add("%s:%d %s%n  expected %s%n  but was  %s"
+                    mismatches.add("%s:%d %s%n  expected %s%n  but was  %s"
                             .formatted(file.getFileName(), i + 1, operation, expected, actual));
                 }
             }
         }
-        assertThat(surprises).isEmpty();
-        return script.played();
+        assertThat(mismatches).isEmpty();
+        return script.usedCommands();
     }
 
     private static List<String> lines(Path file) {

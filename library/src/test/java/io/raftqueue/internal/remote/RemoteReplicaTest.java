@@ -3,7 +3,7 @@ package io.raftqueue.internal.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.node.LoneNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 /** Arrival listeners may fail, for example with an OutOfMemoryError. */
 @Timeout(60)
 class RemoteReplicaTest {
-    private final LoneNode lone = new LoneNode();
+    private final SingleNodeFixture lone = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(lone.node).address("localhost:0").start();
     private final RemoteReplica remote = new RemoteReplica(
@@ -34,7 +34,7 @@ class RemoteReplicaTest {
     }
 
     @Test
-    void aCallerIsAnsweredThoughAListenerFails() {
+    void callCompletesEvenIfAListenerThrows() {
         lone.queue().sendAll(List.of("a", "b"));
         remote.onArrival(queue -> {
             throw new OutOfMemoryError("of a test");

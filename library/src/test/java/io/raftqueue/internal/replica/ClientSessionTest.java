@@ -37,8 +37,8 @@ class ClientSessionTest {
 
     private boolean open = true;
     private final List<CommandBatch> forwarded = new ArrayList<>();
-    private final List<Result> late = new ArrayList<>();
-    private final LoneCore node = new LoneCore();
+    private final List<Result> lateResults = new ArrayList<>();
+    private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final OpenCalls calls = core.calls;
     private final ClientSession session = new CoreSessionHost(core) {
@@ -63,8 +63,8 @@ class ClientSessionTest {
     }
 
     private void submit(Command command, CompletableFuture<Result> caller, long deadline) {
-        Submission call = new Submission(command, caller, late::add, deadline, 0);
-        if (calls.enter(call)) {
+        Submission call = new Submission(command, caller, lateResults::add, deadline, 0);
+        if (calls.admit(call)) {
             session.add(call);
         }
     }
@@ -86,10 +86,11 @@ class ClientSessionTest {
         return serials;
     }
 
-    private void applies(long serial) {
-        CommandBatch batch = new CommandBatch(LoneCore.SELF, session.epoch(), serial, List.of(new Command.Purge("q")));
-        core.state().apply(core.state().appliedIndex() + 1, 0, batch, core.stored);
-        session.applied(serial, List.of(SENT));
+    private void applyBatch(long serial) {
+        CommandBatch batch =
+                new CommandBatch(IsolatedCore.SELF, session.epoch(), serial, List.of(new Command.Purge("q")));
+        core.state().apply(core.state().appliedIndex() + 1, 0, batch, core.stateWatcher);
+        session.onApplied(serial, List.of(SENT));
     }
 
     private static Throwable failure(CompletableFuture<?> call) {
@@ -97,7 +98,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void aSmallBatchWaitsForMoreWhileALargerOneIsUnderWayButNotForLong() {
+    void smallBatchLingersBrieflyWhileLargerOneIsInFlight() {
         for (int i = 0; i < 3; i++) {
             send("first" + i, SECOND);
         }
@@ -106,7 +107,7 @@ class ClientSessionTest {
         send("b", SECOND);
         session.pump(MILLI / 4);
         assertThat(serials()).containsExactly(1L);
-        assertThat(session.gatherNanos(MILLI / 4)).isEqualTo(2 * MILLI - MILLI / 4);
+        assertThat(session.lingerNanos(MILLI / 4)).isEqualTo(2 * MILLI - MILLI / 4);
 
         send("c", SECOND);
         session.pump(MILLI / 4);
@@ -123,13 +124,13 @@ class ClientSessionTest {
      * A member on an older release stops at a command that it cannot decode, and applies only the rules that it knows.
      */
     @Test
-    void batchesAreOfTheLevelThatAllMembersRead() {
+    void batchesUseCommonFormatLevel() {
         node.formatLevel = 1;
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
         send("a", SECOND);
         session.pump(0);
-        node.formatLevel = CommandCodec.SECOND_LEVEL;
-        node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.configuration(2, true))));
+        node.formatLevel = CommandCodec.LEVEL_5;
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.configuration(2, true))));
         send("b", SECOND);
         session.pump(0);
         assertThat(forwarded).extracting(CommandBatch::level).containsExactly(1, 5);
@@ -137,26 +138,26 @@ class ClientSessionTest {
 
     /** In the second release some commands had format level 2 or 3, so an old log may contain such batches. */
     @Test
-    void whatWasTakenInBeforeAnotherMemberJoinedWaitsForItsLevel() {
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
+    void queuedCommandWaitsForLevelOfNewMember() {
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
         assertThat(core.membership.formatLevel()).isEqualTo(CommandCodec.LEVEL);
         open = false;
         submit(new DeliveryCommand.Lease("orders", 1, 0, 0, 7), new CompletableFuture<>(), SECOND);
         node.formatLevel = 0; // the level of a member that has just joined is unknown
-        node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.threeVoters(2))));
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
         open = true;
         session.pump(0);
         assertThat(forwarded)
                 .as("the new member might not be able to decode it")
                 .isEmpty();
-        node.formatLevel = CommandCodec.SECOND_LEVEL;
-        node.pass(core, 20);
+        node.formatLevel = CommandCodec.LEVEL_5;
+        node.advance(core, 20);
         session.pump(0);
-        assertThat(forwarded).extracting(CommandBatch::level).containsExactly(CommandCodec.SECOND_LEVEL);
+        assertThat(forwarded).extracting(CommandBatch::level).containsExactly(CommandCodec.LEVEL_5);
     }
 
     @Test
-    void whatWaitsTogetherTravelsTogetherAndAtMostSoManyBatchesAreUnderWay() {
+    void queuedCommandsAreBatchedAndInFlightBatchesAreBounded() {
         List<CompletableFuture<Result>> first = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             first.add(send("m" + i, 10 * SECOND));
@@ -170,7 +171,7 @@ class ClientSessionTest {
             session.pump(2 * i * MILLI);
         }
         assertThat(serials()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
-        session.applied(1, Collections.nCopies(5, SENT));
+        session.onApplied(1, Collections.nCopies(5, SENT));
         assertThat(first).allSatisfy(f -> assertThat(f).isCompletedWithValue(SENT));
         session.pump(0);
         assertThat(forwarded)
@@ -179,7 +180,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void aCommandThatNeverLeftIsSurelyNotApplied() {
+    void unsentCommandFailsAsNotApplied() {
         open = false;
         CompletableFuture<Result> caller = sent("a");
         tick(9 * SECOND);
@@ -191,38 +192,38 @@ class ClientSessionTest {
         open = true;
         session.pump(11 * SECOND);
         assertThat(forwarded).isEmpty();
-        assertThat(late).isEmpty();
+        assertThat(lateResults).isEmpty();
     }
 
     @Test
-    void aCommandThatLeftHasAnUnknownOutcomeAndItsLateAnswerIsTold() {
+    void sentCommandHasUnknownOutcomeAndReportsLateResult() {
         CompletableFuture<Result> caller = sent("a");
         tick(10 * SECOND);
         assertThat(failure(caller)).isInstanceOf(OutcomeUnknownException.class).hasMessageContaining("no majority");
-        assertThat(late).isEmpty();
-        applies(1);
-        assertThat(late).containsExactly(SENT);
+        assertThat(lateResults).isEmpty();
+        applyBatch(1);
+        assertThat(lateResults).containsExactly(SENT);
     }
 
     @Test
-    void whoLeavesBeforePackingCostsNothingAndIsToldSo() {
+    void callCancelledBeforeBatchingIsNotSent() {
         open = false;
         CompletableFuture<Result> caller = sent("a");
         caller.cancel(false);
         open = true;
         session.pump(0);
         assertThat(forwarded).isEmpty();
-        assertThat(late).containsExactly((Result) null);
-        CompletableFuture<Result> gone = new CompletableFuture<>();
-        gone.cancel(false);
-        submit(new Command.Purge("q"), gone, SECOND);
+        assertThat(lateResults).containsExactly((Result) null);
+        CompletableFuture<Result> missing = new CompletableFuture<>();
+        missing.cancel(false);
+        submit(new Command.Purge("q"), missing, SECOND);
         tick(0);
-        assertThat(late).hasSize(2);
+        assertThat(lateResults).hasSize(2);
         assertThat(session.idle()).isTrue();
     }
 
     @Test
-    void whatIsUnderWayIsSentAgainInItsOrder() {
+    void inFlightBatchesAreResentInOrder() {
         sent("a");
         sent("b");
         assertThat(serials()).containsExactly(1L, 2L);
@@ -231,7 +232,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void aLeaderThatIsSilentGetsOneBatchAgainNowAndThen() {
+    void unresponsiveLeaderIsProbedWithBackoff() {
         sent("a");
         sent("b");
         sent("c");
@@ -245,7 +246,7 @@ class ClientSessionTest {
             }
         }
         assertThat(at).containsExactly(400L, 1_200L, 2_800L, 6_000L);
-        applies(1);
+        applyBatch(1);
         tick(6_510 * MILLI);
         tick(6_900 * MILLI);
         assertThat(serials()).as("responses have resumed").isEmpty();
@@ -254,7 +255,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void aLeaderThatMissedOneGetsItAndThoseBehindItOnce() {
+    void gapTriggersSingleResend() {
         sent("a");
         sent("b");
         sent("c");
@@ -264,22 +265,22 @@ class ClientSessionTest {
         assertThat(serials()).containsExactly(2L, 3L);
         session.resendFrom(2, 500 * MILLI);
         assertThat(serials()).containsExactly(2L, 3L);
-        applies(1);
-        applies(2);
+        applyBatch(1);
+        applyBatch(2);
         session.resendFrom(2, 1_000 * MILLI); // a stale rejection
         assertThat(serials()).isEmpty();
         assertThat(session.epoch()).isEqualTo(ClientSession.epochOf(100, 7));
     }
 
     @Test
-    void aSessionThatTheStateDroppedBeginsAnewAndNoCallerNotices() {
+    void droppedSessionRestartsTransparently() {
         sent("a");
-        applies(1);
+        applyBatch(1);
         CompletableFuture<Result> b = sent("b");
         CompletableFuture<Result> c = sent("c");
         serials();
         core.state().retainSessions(Set.of()); // removed
-        core.state().retainSessions(Set.of(LoneCore.SELF)); // and added again
+        core.state().retainSessions(Set.of(IsolatedCore.SELF)); // and added again
         session.resendFrom(1, MILLI);
         assertThat(forwarded)
                 .extracting(CommandBatch::epoch)
@@ -287,43 +288,43 @@ class ClientSessionTest {
                 .hasSize(2);
         assertThat(forwarded).extracting(x -> x.commands().size()).containsExactly(1, 1);
         assertThat(serials()).containsExactly(1L, 2L);
-        applies(1);
+        applyBatch(1);
         assertThat(b).isCompletedWithValue(SENT);
-        applies(2);
+        applyBatch(2);
         assertThat(c).isCompletedWithValue(SENT);
     }
 
     @Test
-    void aSessionFencedByANewerOneGoesOnAboveIt() {
+    void fencedSessionMovesToHigherEpoch() {
         CompletableFuture<Result> a = sent("a");
         serials();
-        session.fenced(ClientSession.epochOf(500, 3), MILLI);
+        session.onFenced(ClientSession.epochOf(500, 3), MILLI);
         assertThat(forwarded).extracting(CommandBatch::epoch).containsExactly(ClientSession.epochOf(501, 7));
-        applies(1);
+        applyBatch(1);
         assertThat(a).isCompletedWithValue(SENT);
     }
 
     @Test
-    void answersThatAnInstalledSnapshotNoLongerKeepsAreUnknown() {
+    void resultsMissingFromSnapshotAreUnknown() {
         CompletableFuture<Result> a = sent("a");
         CompletableFuture<Result> b = sent("b");
-        session.applied(2, List.of(SENT));
+        session.onApplied(2, List.of(SENT));
         assertThat(failure(a)).isInstanceOf(OutcomeUnknownException.class);
         assertThat(b).isCompletedWithValue(SENT);
     }
 
     @Test
-    void takesThatAnInstalledSnapshotAnswersNeedTheirMessages() {
+    void takesCompletedBySnapshotNeedTheirBodies() {
         open = false;
         List<CompletableFuture<Result>> calls = List.of(sent("a"), sent("b"), sent("c"), sent("d"));
         open = true;
         session.pump(0);
-        Result.Taken brought = new Result.Taken(7, 1, 2);
-        Result.Taken gone = new Result.Taken(7, 3, 2);
+        Result.Taken available = new Result.Taken(7, 1, 2);
+        Result.Taken missing = new Result.Taken(7, 3, 2);
         Result.Taken nothing = new Result.Taken(7, 5, 0);
-        session.appliedUnseen(
-                1, List.of(brought, gone, nothing, SENT), messages -> messages.equals(new MessageRange(7, 1, 2)));
-        assertThat(calls.get(0)).isCompletedWithValue(brought);
+        session.onAppliedInSnapshot(
+                1, List.of(available, missing, nothing, SENT), messages -> messages.equals(new MessageRange(7, 1, 2)));
+        assertThat(calls.get(0)).isCompletedWithValue(available);
         assertThat(failure(calls.get(1))).isInstanceOf(OutcomeUnknownException.class);
         assertThat(calls.get(2)).isCompletedWithValue(nothing);
         assertThat(calls.get(3)).isCompletedWithValue(SENT);
@@ -332,18 +333,18 @@ class ClientSessionTest {
 
     /** Otherwise a saturated network would carry only commands whose callers have already timed out. */
     @Test
-    void whileAllIsBusyNothingIsSentThatCannotBeAnsweredInItsTime() {
+    void overloadShedsCommandsThatWouldMissDeadline() {
         long start = SECOND;
         for (int i = 0; i < ClientSession.WINDOW; i++) {
             send("m" + i, 60 * SECOND);
             session.pump(start);
         }
-        CompletableFuture<Result> hopeless = send("late", start + 6 * SECOND);
+        CompletableFuture<Result> doomed = send("late", start + 6 * SECOND);
         CompletableFuture<Result> inTime = send("in time", start + 20 * SECOND);
         serials();
-        applies(1);
+        applyBatch(1);
         session.pump(start + 4 * SECOND);
-        assertThat(failure(hopeless)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 4s");
+        assertThat(failure(doomed)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 4s");
         assertThat(forwarded)
                 .singleElement()
                 .satisfies(b -> assertThat(b.commands()).hasSize(1));
@@ -352,7 +353,7 @@ class ClientSessionTest {
 
     /** Time spent without a leader says nothing about the next leader's latency. */
     @Test
-    void whatWaitedForANewLeaderDoesNotMakeItBusy() {
+    void electionTimeDoesNotCountAsOverload() {
         long frozen = SECOND;
         for (int i = 0; i < ClientSession.WINDOW; i++) {
             send("m" + i, 60 * SECOND);
@@ -361,27 +362,27 @@ class ClientSessionTest {
         long elected = frozen + 2 * SECOND;
         session.leaderChanged(elected);
         CompletableFuture<Result> shortOfTime = send("short of time", elected + 300 * MILLI);
-        applies(1);
+        applyBatch(1);
         serials();
         session.pump(elected + 10 * MILLI);
         assertThat(shortOfTime).isNotDone();
         assertThat(serials()).containsExactly(ClientSession.WINDOW + 1L);
 
         CompletableFuture<Result> tooLate = send("too late", elected + 300 * MILLI);
-        applies(2);
+        applyBatch(2);
         session.pump(elected + 250 * MILLI);
         assertThat(failure(tooLate)).isInstanceOf(OverloadedException.class).hasMessageContaining("take 250ms");
     }
 
     @Test
-    void aSendForWhichTheLeaderHadNoRoomIsSurelyNotStored() {
+    void sendFailsAsNotStoredWhenLeaderDiskIsFull() {
         CompletableFuture<Result> caller = sent("a");
-        session.applied(1, List.of(new Result.Refused(Result.Refusal.NO_SUCH_QUEUE)));
+        session.onApplied(1, List.of(new Result.Refused(Result.Refusal.NO_SUCH_QUEUE)));
         assertThat(failure(caller)).isInstanceOf(StorageFullException.class).hasMessageStartingWith("not stored");
     }
 
     @Test
-    void tooMuchIsRefusedBeforeAnythingIsKept() {
+    void excessCallsAreRejectedBeforeQueuing() {
         open = false;
         for (int i = 0; i < OpenCalls.MAX_WAITING; i++) {
             send("x", SECOND);
@@ -391,7 +392,7 @@ class ClientSessionTest {
     }
 
     @Test
-    void whatNoLogEntryTakesIsRefused() {
+    void oversizedCommandIsRejected() {
         MessageBody half = new MessageBody(new byte[CommandCodec.MAX_BATCH_BYTES / 2], "", Map.of(), 0, null);
         CompletableFuture<Result> caller = new CompletableFuture<>();
         submit(new Command.SendAll("q", List.of(half, half)), caller, SECOND);
@@ -401,22 +402,24 @@ class ClientSessionTest {
     }
 
     @Test
-    void theEndTellsEachCallerWhatIsKnown() {
-        CompletableFuture<Result> underWay = sent("a");
+    void closeReportsKnownOutcomeToEachCaller() {
+        CompletableFuture<Result> inFlight = sent("a");
         open = false;
         CompletableFuture<Result> waiting = sent("b");
-        CompletableFuture<Result> left = sent("c");
-        left.cancel(false);
+        CompletableFuture<Result> cancelled = sent("c");
+        cancelled.cancel(false);
         session.close(() -> new NoLeaderException("not applied"), "this node was closed");
-        assertThat(failure(underWay)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(failure(inFlight)).isInstanceOf(OutcomeUnknownException.class);
         assertThat(failure(waiting)).isInstanceOf(NoLeaderException.class);
-        assertThat(late).as("for the in-flight call and the cancelled call").containsExactly(null, null);
+        assertThat(lateResults)
+                .as("for the in-flight call and the cancelled call")
+                .containsExactly(null, null);
         assertThat(session.idle()).isTrue();
     }
 
     /** Headers do not count toward the batch limits, and many of them can share one long string. */
     @Test
-    void aBatchOfMoreBytesThanCanBeCountedIsTooLarge() {
+    void batchWhoseSizeOverflowsIsTooLarge() {
         MessageBody message = new MessageBody(new byte[1], "text/plain", Map.of("h", "\u4e2d".repeat(60_000)), 0, null);
         CompletableFuture<Result> caller = new CompletableFuture<>();
         submit(new Command.SendAll("q", Collections.nCopies(12_000, message)), caller, 10 * SECOND);

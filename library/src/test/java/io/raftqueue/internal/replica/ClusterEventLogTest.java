@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the lines that a node logs when other members become reachable or unreachable. */
 class ClusterEventLogTest {
     private final LoggedLines lines = new LoggedLines(ClusterEventLog.class);
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-    private final PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
-    private @Nullable String trouble;
-    private final ClusterEventLog log =
-            new ClusterEventLog("node02", board::status, address -> trouble, status -> {}, () -> node.now);
+    private final PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+    private @Nullable String connectionProblem;
+    private final ClusterEventLog log = new ClusterEventLog(
+            "node02", published::status, address -> connectionProblem, status -> {}, () -> node.now);
 
     @AfterEach
     void close() {
@@ -31,42 +31,44 @@ class ClusterEventLogTest {
         log.close();
     }
 
-    private void pass(int seconds, boolean leaderSpeaks) {
+    private void pass(int seconds, boolean withHeartbeats) {
         for (int i = 0; i < 2 * seconds; i++) {
-            node.pass(core, 500);
-            if (leaderSpeaks) {
-                node.hears(core, new Heartbeat(1, node.now, 2, 0));
+            node.advance(core, 500);
+            if (withHeartbeats) {
+                node.receiveFromLeader(core, new Heartbeat(1, node.now, 2, 0));
             }
-            board.post(node.now, true);
-            log.look();
+            published.publish(node.now, true);
+            log.check();
         }
     }
 
     /** Makes the node a member and delivers heartbeats from its leader, node01, for ten seconds. */
-    private void follows() {
-        node.hears(
-                core, new AppendRequest(1, 0, 0, 2, 0, List.of(LoneCore.configuration(1, false), LoneCore.voters(2))));
+    private void followLeader() {
+        node.receiveFromLeader(
+                core,
+                new AppendRequest(
+                        1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2))));
         pass(10, true);
     }
 
     @Test
-    void aLeaderIsToldOnceAndItsSilenceOnce() {
-        follows();
-        assertThat(lines.told()).containsExactly("INFO node02 follows node01, the leader of cluster 0000 in term 1");
+    void leaderAndLostContactAreEachLoggedOnce() {
+        followLeader();
+        assertThat(lines.drain()).containsExactly("INFO node02 follows node01, the leader of cluster 0000 in term 1");
         pass(20, false);
-        assertThat(lines.told())
+        assertThat(lines.drain())
                 .singleElement()
                 .asString()
                 .matches("WARN node02 has no contact with node01 for \\d s at app1:3001");
         pass(10, true);
-        assertThat(lines.told()).containsExactly("WARN node02 has contact with node01 again");
+        assertThat(lines.drain()).containsExactly("WARN node02 has contact with node01 again");
     }
 
     /** Otherwise an embedding application would only see that its calls block. */
     @Test
-    void whoWaitsForItsFirstClusterSaysForWhomOnce() {
+    void waitingToJoinIsLoggedOnce() {
         pass(20, false);
-        assertThat(lines.told())
+        assertThat(lines.drain())
                 .singleElement()
                 .asString()
                 .startsWith("INFO node02 is not ready: in no cluster yet: waiting for a member at app1:3001");
@@ -74,83 +76,83 @@ class ClusterEventLogTest {
 
     /** For example, the addresses of a host are tried in turn and fail differently. The node may wait for months. */
     @Test
-    void reasonsThatTakeTurnsAreToldOnceAndANewOneAgain() {
-        var other = new PublishedStatus(new CoreStatusSource(new LoneCore().start(new Begin.Join("app2:3001"))));
-        var looks = new AtomicInteger();
+    void alternatingReasonsAreLoggedOnceButNewReasonIsLogged() {
+        var other = new PublishedStatus(new CoreStatusSource(new IsolatedCore().start(new Begin.Join("app2:3001"))));
+        var checks = new AtomicInteger();
         try (var both = new ClusterEventLog(
                 "node02",
-                () -> (looks.getAndIncrement() < 100 && looks.get() % 2 == 1 ? board : other).status(),
+                () -> (checks.getAndIncrement() < 100 && checks.get() % 2 == 1 ? published : other).status(),
                 address -> null,
                 status -> {},
                 () -> node.now)) {
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
                 core.sampleClocks();
-                both.look();
+                both.check();
             }
-            assertThat(lines.told()).singleElement().asString().contains("app1:3001");
+            assertThat(lines.drain()).singleElement().asString().contains("app1:3001");
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
                 core.sampleClocks();
-                both.look();
+                both.check();
             }
-            assertThat(lines.told()).singleElement().asString().contains("app2:3001");
+            assertThat(lines.drain()).singleElement().asString().contains("app2:3001");
         }
     }
 
     @Test
-    void aFullDiskElsewhereIsToldOnceAndItsRoomOnce() {
-        follows();
-        lines.told();
-        node.receives(core, new Presence(true));
+    void fullPeerDiskAndRecoveryAreEachLoggedOnce() {
+        followLeader();
+        lines.drain();
+        node.receive(core, new Presence(true));
         pass(10, true);
-        assertThat(lines.told())
+        assertThat(lines.drain())
                 .containsExactly("WARN node02 refuses sends, but receives still work: nearly full disks: node01");
-        node.receives(core, new Presence(false));
+        node.receive(core, new Presence(false));
         pass(10, true);
-        assertThat(lines.told()).containsExactly("WARN node02 accepts sends again");
+        assertThat(lines.drain()).containsExactly("WARN node02 accepts sends again");
     }
 
     /** The node's own log explains why the others lost contact with it. */
     @Test
-    void whoWasSuspendedSaysSoAfterwards() {
-        follows();
-        lines.told();
-        node.now += 11_000 * LoneCore.MILLI;
+    void stallIsLoggedAfterResuming() {
+        followLeader();
+        lines.drain();
+        node.now += 11_000 * IsolatedCore.MILLI;
         pass(3, true);
-        assertThat(lines.told())
+        assertThat(lines.drain())
                 .containsExactly("WARN node02 stalled for 11 s: its process or machine was suspended, or had no"
                         + " processor time");
     }
 
     @Test
-    void anAddressThatIsNotReachedIsToldThoughItsMemberIsHeard() {
-        trouble = "host app1 is not known";
-        follows();
-        assertThat(lines.told())
+    void oneWayConnectivityIsLogged() {
+        connectionProblem = "host app1 is not known";
+        followLeader();
+        assertThat(lines.drain())
                 .contains("WARN node02 receives from node01, but cannot reach it at app1:3001: host app1 is not known");
     }
 
     /** Event logging must continue for as long as the node runs. */
     @Test
-    void aMomentWithoutMemoryDoesNotEndTheLog() {
-        var looks = new AtomicInteger();
-        var lackingOnce = new ClusterEventLog(
+    void loggingSurvivesOutOfMemoryError() {
+        var checks = new AtomicInteger();
+        var failingOnce = new ClusterEventLog(
                 "node02",
                 () -> {
-                    if (looks.incrementAndGet() == 1) {
+                    if (checks.incrementAndGet() == 1) {
                         throw new OutOfMemoryError("Java heap space");
                     }
-                    return board.status();
+                    return published.status();
                 },
-                address -> trouble,
+                address -> connectionProblem,
                 status -> {},
                 System::nanoTime);
-        lackingOnce.start();
+        failingOnce.start();
         try {
-            await().until(() -> looks.get() > 1);
+            await().until(() -> checks.get() > 1);
         } finally {
-            lackingOnce.close();
+            failingOnce.close();
         }
     }
 }

@@ -15,8 +15,8 @@ import io.raftqueue.internal.log.disk.SimulatedDisk.PowerCut;
 import io.raftqueue.internal.membership.MembershipRequests;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.UUID;
@@ -26,16 +26,17 @@ import org.slf4j.LoggerFactory;
 
 /** Tests bootstrapping and joining a cluster, including failures partway through. */
 class ClusterIdentityTest {
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
 
-    private long knocks() {
-        long knocks = node.said.stream().filter(Admin.class::isInstance).count();
-        node.said.clear();
-        return knocks;
+    private long joinRequests() {
+        long joinRequests =
+                node.sentMessages.stream().filter(Admin.class::isInstance).count();
+        node.sentMessages.clear();
+        return joinRequests;
     }
 
     @Test
-    void aFoundingMayBeCutOffAtAnyMoment() {
+    void bootstrapSurvivesPowerCutAtAnyPoint() {
         List<IntPredicate> survivals = List.of(i -> true, i -> false, i -> i % 2 == 0, i -> i % 2 == 1);
         boolean cutOff = true;
         for (int operation = 1; cutOff; operation++) {
@@ -43,84 +44,91 @@ class ClusterIdentityTest {
             for (IntPredicate survives : survivals) {
                 node.disk = new SimulatedDisk().faultIn(operation, SimulatedDisk.Fault.POWER_CUT);
                 try {
-                    node.pass(node.start(new Begin.Bootstrap()), 500);
+                    node.advance(node.start(new Begin.Bootstrap()), 500);
                 } catch (PowerCut expected) {
                     cutOff = true;
                 }
                 node.disk = node.disk.crash(survives);
-                ReplicaCore again = node.start(new Begin.Bootstrap());
-                node.pass(again, 500);
-                assertThat(again.ready())
+                ReplicaCore restarted = node.start(new Begin.Bootstrap());
+                node.advance(restarted, 500);
+                assertThat(restarted.ready())
                         .as("cut off at operation %s", operation)
                         .isTrue();
-                assertThat(again.consensus.configuration().members()).hasSize(1);
+                assertThat(restarted.consensus.configuration().members()).hasSize(1);
             }
         }
     }
 
     @Test
-    void whoIsCalledByALeaderAndThenForgottenGoesOnAsking() {
+    void joinIsRetriedAfterLeaderIsLost() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        node.pass(core, 1_000);
-        assertThat(knocks()).isPositive();
-        node.hears(
+        node.advance(core, 1_000);
+        assertThat(joinRequests()).isPositive();
+        node.receiveFromLeader(
                 core,
                 new AppendRequest(
-                        1, 0, 0, 0, 0, List.of(LoneCore.configuration(1, false), LoneCore.configuration(2, true))));
+                        1,
+                        0,
+                        0,
+                        0,
+                        0,
+                        List.of(IsolatedCore.configuration(1, false), IsolatedCore.configuration(2, true))));
         for (int i = 0; i < 10; i++) {
-            node.pass(core, 400);
-            node.hears(core, new Heartbeat(1, i, 1, 0));
+            node.advance(core, 400);
+            node.receiveFromLeader(core, new Heartbeat(1, i, 1, 0));
         }
-        assertThat(knocks()).as("while in contact with a leader").isZero();
-        node.pass(core, 10_000);
-        assertThat(knocks())
+        assertThat(joinRequests()).as("while in contact with a leader").isZero();
+        node.advance(core, 10_000);
+        assertThat(joinRequests())
                 .as("the entry that added it was lost with that leader")
                 .isPositive();
     }
 
     @Test
-    void whoWaitsInVainSaysForWhom() {
+    void pendingJoinReportsItsTarget() {
         ReplicaCore joining = node.start(new Begin.Join("app1:3001"));
-        node.pass(joining, 2_000);
+        node.advance(joining, 2_000);
         assertThat(node.status(joining).notReady().toString())
                 .contains("waiting for a member at app1:3001", "join through another one");
-        assertThat(new PublishedStatus(new CoreStatusSource(joining)).situation())
+        assertThat(new PublishedStatus(new CoreStatusSource(joining)).describeNode())
                 .as("the reason that callers see")
                 .contains("waiting for a member at app1:3001");
     }
 
     @Test
-    void whoReadsOfTheTimeBeforeItCameWasNotRemoved() {
+    void configurationBeforeJoinIsNotARemoval() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, false))));
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, false))));
         assertThat(node.status(core).removed()).isFalse();
         assertThat(node.status(core).notReady()).containsExactly("catching up: not a member yet, applied 1");
-        node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.configuration(2, true))));
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.configuration(2, true))));
         assertThat(node.status(core).removed()).isFalse();
-        node.hears(core, new AppendRequest(1, 2, 1, 3, 0, List.of(LoneCore.configuration(3, false))));
+        node.receiveFromLeader(core, new AppendRequest(1, 2, 1, 3, 0, List.of(IsolatedCore.configuration(3, false))));
         assertThat(node.status(core).removed()).isTrue();
         assertThat(node.status(core).notReady().toString()).contains("removed from cluster");
     }
 
     /** The next leader may not know the learner, and nobody repeats the join request for a node that only waits. */
     @Test
-    void aLearnerWhoseLeaderIsGoneSaysMoreThanThatItCatchesUp() {
+    void learnerReportsMissingLeader() {
         ReplicaCore core = node.start(new Begin.AwaitJoin());
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
         assertThat(node.status(core).notReady()).containsExactly("catching up: a learner, applied 1");
-        node.pass(core, 5_000);
+        node.advance(core, 5_000);
         assertThat(node.status(core).notReady())
                 .containsExactly(
                         "catching up: a learner, applied 1; no leader is replicating to it: join it again if this persists");
-        node.receives(
+        node.receive(
                 core,
-                new AdminAnswer(
-                        MembershipRequests.BY_NEWCOMER, AdminAnswer.Outcome.UNKNOWN_MEMBER, "node02 was removed"));
+                new AdminResponse(
+                        MembershipRequests.SELF_JOIN_REQUEST_ID,
+                        AdminResponse.Outcome.UNKNOWN_MEMBER,
+                        "node02 was removed"));
         assertThat(node.status(core).notReady().toString()).contains("node02 was removed");
     }
 
-    private void readsOfItsRemoval(ReplicaCore core, long commitIndex) {
-        node.hears(
+    private void replicateRemoval(ReplicaCore core, long commitIndex) {
+        node.receiveFromLeader(
                 core,
                 new AppendRequest(
                         1,
@@ -129,97 +137,102 @@ class ClusterIdentityTest {
                         commitIndex,
                         0,
                         List.of(
-                                LoneCore.configuration(1, false),
-                                LoneCore.configuration(2, true),
-                                LoneCore.configuration(3, false))));
+                                IsolatedCore.configuration(1, false),
+                                IsolatedCore.configuration(2, true),
+                                IsolatedCore.configuration(3, false))));
     }
 
     /** Until the removal is committed, the others may still need this node. */
     @Test
-    void aRemovalIsToldOnceItIsCommitted() {
+    void removalIsReportedAfterCommit() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        readsOfItsRemoval(core, 2);
+        replicateRemoval(core, 2);
         assertThat(node.status(core).removed()).isFalse();
         assertThat(node.status(core).notReady())
                 .containsExactly(
                         "being removed from cluster 0000, which is not known to be committed: do not stop it yet");
-        node.hears(core, new Heartbeat(1, 1, 3, 0));
+        node.receiveFromLeader(core, new Heartbeat(1, 1, 3, 0));
         assertThat(node.status(core).removed()).isTrue();
     }
 
     @Test
-    void aRemovalOfAnEarlierRunIsToldOnceTheLeaderSaysSo() {
-        readsOfItsRemoval(node.start(new Begin.Join("app1:3001")), 3);
+    void removalBeforeRestartIsReportedWhenLeaderConfirms() {
+        replicateRemoval(node.start(new Begin.Join("app1:3001")), 3);
         node.disk = node.disk.killed();
-        ReplicaCore again = node.start(new Begin.Join("app1:3001"));
-        assertThat(node.status(again).removed()).isFalse();
-        long told = node.membersChanged;
-        node.receives(
-                again,
-                new AdminAnswer(
-                        MembershipRequests.BY_NEWCOMER, AdminAnswer.Outcome.UNKNOWN_MEMBER, "node02 was removed"));
-        assertThat(node.status(again).removed()).isTrue();
-        assertThat(node.membersChanged).isEqualTo(told + 1);
-        node.hears(again, new AppendRequest(1, 3, 1, 4, 0, List.of(LoneCore.configuration(4, true))));
-        assertThat(node.status(again).removed()).as("added again").isFalse();
+        ReplicaCore restarted = node.start(new Begin.Join("app1:3001"));
+        assertThat(node.status(restarted).removed()).isFalse();
+        long notifications = node.membersChanged;
+        node.receive(
+                restarted,
+                new AdminResponse(
+                        MembershipRequests.SELF_JOIN_REQUEST_ID,
+                        AdminResponse.Outcome.UNKNOWN_MEMBER,
+                        "node02 was removed"));
+        assertThat(node.status(restarted).removed()).isTrue();
+        assertThat(node.membersChanged).isEqualTo(notifications + 1);
+        node.receiveFromLeader(
+                restarted, new AppendRequest(1, 3, 1, 4, 0, List.of(IsolatedCore.configuration(4, true))));
+        assertThat(node.status(restarted).removed()).as("added again").isFalse();
     }
 
     @Test
-    void whoWasRemovedDoesNotComeBackByItself() {
+    void removedNodeDoesNotRejoinAutomatically() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        readsOfItsRemoval(core, 3);
-        node.said.clear();
-        node.pass(core, 20_000);
-        assertThat(knocks()).isZero();
+        replicateRemoval(core, 3);
+        node.sentMessages.clear();
+        node.advance(core, 20_000);
+        assertThat(joinRequests()).isZero();
         node.disk = node.disk.killed();
-        node.pass(node.start(new Begin.Join("app1:3001")), 20_000);
-        assertThat(knocks()).as("nor after a restart").isZero();
+        node.advance(node.start(new Begin.Join("app1:3001")), 20_000);
+        assertThat(joinRequests()).as("nor after a restart").isZero();
     }
 
     /** Otherwise the stale rejection would be reported as the cause of later problems. */
     @Test
-    void whatTheClusterHadAgainstANodeIsForgottenOnceItIsSentEntries() {
+    void rejectionIsClearedWhenEntriesArrive() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.voters(1))));
-        node.receives(
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.voters(1))));
+        node.receive(
                 core,
-                new AdminAnswer(MembershipRequests.BY_NEWCOMER, AdminAnswer.Outcome.CONFLICT, "stop one of them"));
-        assertThat(core.membership.cluster().refusal()).contains("stop one of them");
-        node.hears(core, new AppendRequest(1, 1, 1, 2, 0, List.of(LoneCore.voters(2))));
-        assertThat(core.membership.cluster().refusal()).isNull();
+                new AdminResponse(
+                        MembershipRequests.SELF_JOIN_REQUEST_ID, AdminResponse.Outcome.CONFLICT, "stop one of them"));
+        assertThat(core.membership.cluster().joinProblem()).contains("stop one of them");
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.voters(2))));
+        assertThat(core.membership.cluster().joinProblem()).isNull();
     }
 
-    private void isClaimedByAnOlderCluster(ReplicaCore core) {
+    private void receiveClaimFromOlderCluster(ReplicaCore core) {
         UUID older = new UUID(0x01D, 1);
         for (PeerMessage message : List.of(
                 new PeerMessage.Presence(false),
-                new HelloAnswer("node01", "app1:3001", "app1:3000", older, true, "node01", "app1:3001", "app1:3001"))) {
-            core.receive(
-                    new PeerMessage.Envelope(older, LoneCore.LEADER, "node01", "app1:3001", LoneCore.SELF, message));
+                new HelloResponse(
+                        "node01", "app1:3001", "app1:3000", older, true, "node01", "app1:3001", "app1:3001"))) {
+            core.receive(new PeerMessage.Envelope(
+                    older, IsolatedCore.LEADER, "node01", "app1:3001", IsolatedCore.SELF, message));
         }
     }
 
     /** While its first entry is still being written, the node must not report that it keeps its cluster. */
     @Test
-    void whoBeganAnewByMistakeHearsOneAdviceHoweverSlowItsDisk() {
-        Logger door = (Logger) LoggerFactory.getLogger(MembershipRequests.class.getPackageName());
+    void mistakenBootstrapGetsConsistentAdviceOnSlowDisk() {
+        Logger logger = (Logger) LoggerFactory.getLogger(MembershipRequests.class.getPackageName());
         var lines = new ListAppender<ILoggingEvent>();
         lines.start();
-        door.addAppender(lines);
+        logger.addAppender(lines);
         try {
             ReplicaCore core = node.start(new Begin.Bootstrap());
             assertThat(core.log.lastIndex()).isPositive();
-            isClaimedByAnOlderCluster(core);
+            receiveClaimFromOlderCluster(core);
             assertThat(lines.list).isEmpty();
 
-            node.pass(core, 1_000);
+            node.advance(core, 1_000);
 
-            assertThatThrownBy(() -> isClaimedByAnOlderCluster(core))
+            assertThatThrownBy(() -> receiveClaimFromOlderCluster(core))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("start it without -leader, with -paddr=app1:3000");
             assertThat(lines.list).isEmpty();
         } finally {
-            door.detachAppender(lines);
+            logger.detachAppender(lines);
         }
     }
 
@@ -227,13 +240,13 @@ class ClusterIdentityTest {
      * The node received nothing during the stall, and must not store anything before the older cluster can reach it.
      */
     @Test
-    void aNewClusterThatStoodStillWaitsOnForAnOlderOne() {
+    void stallExtendsWaitForOlderCluster() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
-        node.pass(core, 500);
-        node.now += 5_000 * LoneCore.MILLI;
-        node.pass(core, 20);
+        node.advance(core, 500);
+        node.now += 5_000 * IsolatedCore.MILLI;
+        node.advance(core, 20);
         assertThat(core.membership.cluster().awaitsOlderCluster()).isTrue();
-        node.pass(core, 1_000);
+        node.advance(core, 1_000);
         assertThat(core.membership.cluster().awaitsOlderCluster()).isFalse();
     }
 }

@@ -4,8 +4,8 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.Ending;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.DeliveryCommand.NackType;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Models the effect of committed commands on each message of one leased queue, and checks the delivery guarantees: no
  * message is delivered while it is leased or after it is done, first deliveries are in order, and the stats add up.
  */
-final class CommittedDeliveries implements CommittedHistory.Witness {
+final class CommittedDeliveries implements CommittedHistory.ApplyListener {
     /** The state of one message. */
     static final class Job {
         final long id;
@@ -49,26 +49,26 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
     }
 
     /** Notified when a message is redelivered because its lease expired without an ack or nack. */
-    interface Expiry {
-        void given(Job job, long endedEntry);
+    interface ExpiryListener {
+        void onDelivered(Job job, long endedEntry);
     }
 
     private final String queue;
-    private final Consumer<String> wrong;
-    private final Expiry expiry;
+    private final Consumer<String> onViolation;
+    private final ExpiryListener expiry;
     private final TreeMap<Long, Job> jobs = new TreeMap<>();
     private long maxDeliveries = Setting.MAX_DELIVERIES.initial();
     private long retryDelay = Setting.RETRY_DELAY.initial();
-    private long lastFirst;
+    private long lastFirstDeliveredId;
     private long taken;
-    private long setAside;
+    private long deadLettered;
     long acked;
     long redelivered;
     long rewritten;
 
-    CommittedDeliveries(String queue, Consumer<String> wrong, Expiry expiry) {
+    CommittedDeliveries(String queue, Consumer<String> onViolation, ExpiryListener expiry) {
         this.queue = queue;
-        this.wrong = wrong;
+        this.onViolation = onViolation;
         this.expiry = expiry;
     }
 
@@ -79,7 +79,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
 
     @Override
     public void applied(long index, long time, CommandBatch batch, List<Result> results) {
-        jobs.values().forEach(job -> endLease(job, time));
+        jobs.values().forEach(job -> expireLease(job, time));
         for (int i = 0; i < results.size(); i++) {
             Command command = batch.commands().get(i);
             if (command.queue().equals(queue)) {
@@ -93,17 +93,17 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         jobs.values().forEach(job -> job.until += job.until > 0 ? millis : 0);
     }
 
-    private void endLease(Job job, long time) {
+    private void expireLease(Job job, long time) {
         if (job.until > 0 && job.until <= time) {
             job.until = 0;
             if (job.deliveries >= maxDeliveries) {
-                setAside(job);
+                deadLetter(job);
             }
         }
     }
 
-    private void setAside(Job job) {
-        setAside++;
+    private void deadLetter(Job job) {
+        deadLettered++;
         job.until = 0;
         job.dead = true;
         job.fenced = true;
@@ -114,7 +114,7 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
             for (int i = 0; i < sent.count(); i++) {
                 long id = sent.firstId() + i;
                 if (jobs.put(id, new Job(id, NodeWorkers.value(command.body(i)))) != null) {
-                    wrong.accept("applied twice: message " + id + " of " + queue);
+                    onViolation.accept("applied twice: message " + id + " of " + queue);
                 }
             }
         } else if (command instanceof Command.Configure configure) {
@@ -122,24 +122,24 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
             retryDelay = configure.settings().getOrDefault(Setting.RETRY_DELAY, retryDelay);
         } else if (result instanceof Result.Leased leased) {
             for (int i = 0; i < leased.count(); i++) {
-                given(leased, leased.firstId() + i, index, time);
+                onDelivered(leased, leased.firstId() + i, index, time);
             }
         } else if (result instanceof Result.Taken run) {
             for (int i = 0; i < run.count(); i++) {
-                Job job = free(run.firstId() + i, time);
+                Job job = requireAvailable(run.firstId() + i, time);
                 job.gone = true;
                 taken++;
             }
         } else if (command instanceof DeliveryCommand.Ack ack && result instanceof Result.Settled settled) {
             settled(ack.deliveries(), settled, this::acked);
         } else if (command instanceof DeliveryCommand.Nack nack && result instanceof Result.Settled settled) {
-            settled(nack.deliveries(), settled, (job, last) -> gaveBack(job, last, nack, time));
+            settled(nack.deliveries(), settled, (job, last) -> onNack(job, last, nack, time));
         } else if (command instanceof DeliveryCommand.Extend extend && result instanceof Result.Settled settled) {
             settled(extend.deliveries(), settled, (job, last) -> {
                 if (last) {
                     job.until = Math.max(job.until, time + extend.leaseMillis());
                 } else {
-                    wrong.accept("extended: " + job + ", by a worker that does not hold the lease");
+                    onViolation.accept("extended: " + job + ", by a worker that does not hold the lease");
                 }
             });
         } else if (command instanceof DeliveryCommand.Rewrite) {
@@ -156,28 +156,28 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
     }
 
     /** Returns the message, after checking that it is available for delivery. */
-    private Job free(long id, long time) {
+    private Job requireAvailable(long id, long time) {
         Job job = jobs.get(id);
         if (job == null || job.gone || job.dead || job.until > 0 || job.notBefore > time) {
-            wrong.accept("delivery: " + (job == null ? "message " + id + " was never sent" : job) + ", is delivered at "
-                    + time);
+            onViolation.accept("delivery: " + (job == null ? "message " + id + " was never sent" : job)
+                    + ", is delivered at " + time);
             return job == null ? new Job(id, 0) : job;
         }
         return job;
     }
 
-    private void given(Result.Leased leased, long id, long index, long time) {
-        Job job = free(id, time);
-        if (job.entry == 0 && id < lastFirst) {
-            wrong.accept("order: message " + id + " is first delivered after message " + lastFirst);
+    private void onDelivered(Result.Leased leased, long id, long index, long time) {
+        Job job = requireAvailable(id, time);
+        if (job.entry == 0 && id < lastFirstDeliveredId) {
+            onViolation.accept("order: message " + id + " is first delivered after message " + lastFirstDeliveredId);
         }
         if (job.entry > 0) {
             redelivered++;
             if (!job.fenced) {
-                expiry.given(job, job.entry);
+                expiry.onDelivered(job, job.entry);
             }
         } else {
-            lastFirst = id;
+            lastFirstDeliveredId = id;
         }
         job.deliveries++;
         job.entry = index;
@@ -185,29 +185,29 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
         job.notBefore = 0;
         job.until = time + leased.leaseMillis();
         if (leased.deliveryCount() != job.deliveries || leased.entry() != index) {
-            wrong.accept("delivery count: " + job + ", is delivered as " + leased);
+            onViolation.accept("delivery count: " + job + ", is delivered as " + leased);
         }
     }
 
-    private interface Way {
+    private interface SettleAction {
         void settle(Job job, boolean last);
     }
 
     /**
      * @param action called for each delivery that was not rejected as stale, with whether it is the latest one
      */
-    private void settled(List<Delivery> deliveries, Result.Settled settled, Way way) {
+    private void settled(List<Delivery> deliveries, Result.Settled settled, SettleAction action) {
         for (int i = 0; i < deliveries.size(); i++) {
             Job job = jobs.get(deliveries.get(i).id());
             boolean last = job != null && job.entry == deliveries.get(i).entry() && !job.fenced && !job.gone;
             if (settled.stale().contains(i)) {
                 if (last) {
-                    wrong.accept("stale: reported to the holder of " + job + ", although it was not redelivered");
+                    onViolation.accept("stale: reported to the holder of " + job + ", although it was not redelivered");
                 }
             } else if (job == null || job.entry != deliveries.get(i).entry()) {
-                wrong.accept("fenced: " + job + ", was settled by delivery " + deliveries.get(i));
+                onViolation.accept("fenced: " + job + ", was settled by delivery " + deliveries.get(i));
             } else {
-                way.settle(job, last);
+                action.settle(job, last);
             }
         }
     }
@@ -219,52 +219,53 @@ final class CommittedDeliveries implements CommittedHistory.Witness {
             job.acked = true;
             acked++;
         } else if (!job.acked) {
-            wrong.accept("acked: reported to the holder of " + job + ", although it was not acknowledged");
+            onViolation.accept("acked: reported to the holder of " + job + ", although it was not acknowledged");
         }
     }
 
-    private void gaveBack(Job job, boolean last, DeliveryCommand.Nack nack, long time) {
+    private void onNack(Job job, boolean last, DeliveryCommand.Nack nack, long time) {
         if (!last) {
             return; // a duplicate nack
         }
         job.fenced = true;
-        if (job.until == 0 && nack.ending() == Ending.RETRY) {
+        if (job.until == 0 && nack.nackType() == NackType.RETRY) {
             return; // the lease expiry has already counted this failure
         }
         job.until = 0;
-        if (nack.ending() == Ending.REJECT) {
-            setAside(job);
-        } else if (nack.ending() == Ending.RELEASE) {
+        if (nack.nackType() == NackType.REJECT) {
+            deadLetter(job);
+        } else if (nack.nackType() == NackType.RELEASE) {
             job.deliveries--;
         } else if (job.deliveries >= maxDeliveries) {
-            setAside(job);
+            deadLetter(job);
         } else {
             job.notBefore = time + (nack.delayMillis() < 0 ? 3 * retryDelay / 4 : nack.delayMillis());
         }
     }
 
     /** Checks that the state machine's stats match the model. */
-    void compare(QueueFigures figures) {
+    void compare(ReplicatedQueueStats stats) {
         long dead = jobs.values().stream().filter(job -> job.dead).count();
-        long out = figures.depth()
-                + figures.deliveries().leased()
-                + figures.deliveries().delayed()
-                + figures.deliveries().dead()
-                + figures.deliveries().acked()
-                + figures.taken()
-                + figures.purged();
-        if (figures.sent() != jobs.size()
+        long out = stats.depth()
+                + stats.deliveries().leased()
+                + stats.deliveries().delayed()
+                + stats.deliveries().dead()
+                + stats.deliveries().acked()
+                + stats.taken()
+                + stats.purged();
+        if (stats.sent() != jobs.size()
                 || out != jobs.size()
-                || figures.deliveries().acked() != acked
-                || figures.taken() != taken
-                || figures.deliveries().dead() != dead
-                || figures.deliveries().redelivered() != redelivered
-                || figures.deliveries().setAside() != setAside) {
-            wrong.accept("counts: " + jobs.size() + " were sent, " + acked + " acknowledged, " + taken + " taken, "
-                    + dead
-                    + " are dead letters, " + setAside + " ever were, " + redelivered
-                    + " were redelivered; the stats are "
-                    + figures);
+                || stats.deliveries().acked() != acked
+                || stats.taken() != taken
+                || stats.deliveries().dead() != dead
+                || stats.deliveries().redelivered() != redelivered
+                || stats.deliveries().deadLettered() != deadLettered) {
+            onViolation.accept(
+                    "counts: " + jobs.size() + " were sent, " + acked + " acknowledged, " + taken + " taken, "
+                            + dead
+                            + " are dead letters, " + deadLettered + " ever were, " + redelivered
+                            + " were redelivered; the stats are "
+                            + stats);
         }
     }
 }

@@ -43,20 +43,20 @@ final class CommittedHistory {
     private final Set<Long> numbers = new HashSet<>();
 
     /** State hashes are compared only at every nth index, because a divergence persists. */
-    private static final int COMPARED = 4;
+    private static final int COMPARE_INTERVAL = 4;
 
     private boolean ended;
     int configurations;
 
     /** Notified of each applied entry and the results of its commands. */
-    interface Witness {
+    interface ApplyListener {
         void applied(long index, long time, CommandBatch batch, List<Result> results);
 
         /** Called when the cluster wall clock advanced without a leader, while leases were paused. */
         default void noLeaderFor(long millis) {}
     }
 
-    Witness witness = (index, time, batch, results) -> {};
+    ApplyListener listener = (index, time, batch, results) -> {};
 
     CommittedHistory(SimulatedNodes nodes) {
         this.nodes = nodes;
@@ -78,45 +78,46 @@ final class CommittedHistory {
             Entry e = m.core.log.entry(i);
             if (e == null) {
                 if (i > m.core.log.snapshotIndex()) {
-                    nodes.wrong("commit: " + m.name + " commits " + i + ", which is not in its log");
+                    nodes.reportViolation("commit: " + m.name + " commits " + i + ", which is not in its log");
                 } else {
-                    nodes.happened.add(Happening.SNAPSHOT_INSTALL);
+                    nodes.coverage.add(CoverageEvent.SNAPSHOT_INSTALL);
                     m.installedAt = nodes.now;
                 }
             } else if (i == entries.size() + 1) {
                 entries.add(e);
                 apply(e);
             } else if (i > entries.size()) {
-                nodes.wrong("commit: " + m.name + " commits " + i + " beyond " + entries.size());
+                nodes.reportViolation("commit: " + m.name + " commits " + i + " beyond " + entries.size());
             } else if (entries.get((int) i - 1).term() != e.term()
                     || !Arrays.equals(entries.get((int) i - 1).payload(), e.payload())) {
-                nodes.wrong("state machine safety: " + m.name + " commits " + i + " of term " + e.term()
+                nodes.reportViolation("state machine safety: " + m.name + " commits " + i + " of term " + e.term()
                         + ", others committed it of term "
                         + entries.get((int) i - 1).term());
             }
         }
         m.compared = Math.max(m.compared, upTo);
         long applied = m.core.state().appliedIndex();
-        if (applied != m.comparedState && applied > 0 && applied % COMPARED == 0 && applied <= entries.size()) {
+        if (applied != m.comparedState && applied > 0 && applied % COMPARE_INTERVAL == 0 && applied <= entries.size()) {
             m.comparedState = applied;
-            if (m.core.state().hash() != hashes.get((int) applied / COMPARED - 1)) {
-                nodes.wrong("state: that of " + m.name + " at " + applied + " differs from the reference state");
+            if (m.core.state().hash() != hashes.get((int) applied / COMPARE_INTERVAL - 1)) {
+                nodes.reportViolation(
+                        "state: that of " + m.name + " at " + applied + " differs from the reference state");
             }
         }
     }
 
     private void apply(Entry e) {
         if (e.internal()) {
-            long before = state.calendarAhead();
+            long before = state.wallClockOffset();
             configurations += Applier.applyInternal(e, state) == null ? 0 : 1;
-            witness.noLeaderFor(state.calendarAhead() - before);
+            listener.noLeaderFor(state.wallClockOffset() - before);
         } else {
             CommandBatch batch = CommandCodec.decode(e.payload());
             Outcome outcome = state.apply(e.index(), e.time(), batch, io.raftqueue.internal.queue.Changes.NONE);
             if (outcome instanceof Outcome.Applied applied) {
-                witness.applied(e.index(), state.time(), batch, applied.results());
+                listener.applied(e.index(), state.time(), batch, applied.results());
                 for (int i = 0; i < batch.commands().size(); i++) {
-                    note(
+                    recordResult(
                             e.index(),
                             batch,
                             batch.commands().get(i),
@@ -124,12 +125,12 @@ final class CommittedHistory {
                 }
             }
         }
-        if (e.index() % COMPARED == 0) {
+        if (e.index() % COMPARE_INTERVAL == 0) {
             hashes.add(state.hash());
         }
     }
 
-    private void note(long index, CommandBatch batch, Command command, Result result) {
+    private void recordResult(long index, CommandBatch batch, Command command, Result result) {
         int queue = NodeClients.QUEUES.indexOf(command.queue());
         if (queue < 0) {
             for (int i = 0; result instanceof Result.Sent && i < command.bodies(); i++) {
@@ -143,11 +144,12 @@ final class CommittedHistory {
             indexOfSend.putIfAbsent(value, index);
             Long before = idOfValue.putIfAbsent(value, sent.firstId());
             if (before != null) {
-                nodes.wrong("applied twice: " + value + " became message " + before + " and " + sent.firstId());
+                nodes.reportViolation(
+                        "applied twice: " + value + " became message " + before + " and " + sent.firstId());
             }
         } else if (command instanceof Command.Take && result instanceof Result.Taken taken && taken.count() > 0) {
             takesOf.computeIfAbsent(
-                            new Session(batch.node(), ClientSession.life(batch.epoch())), s -> new ArrayList<>())
+                            new Session(batch.node(), ClientSession.nonce(batch.epoch())), s -> new ArrayList<>())
                     .add(new Taken(queue, taken.firstId()));
             indexOfTake.put(new Taken(queue, taken.firstId()), index);
         }
@@ -192,7 +194,7 @@ final class CommittedHistory {
         void read(UUID node, long start, List<Taken> removed);
     }
 
-    void eachSession(SessionReader reader) {
+    void forEachSession(SessionReader reader) {
         takesOf.forEach((session, removed) -> reader.read(session.node(), session.start(), removed));
     }
 }

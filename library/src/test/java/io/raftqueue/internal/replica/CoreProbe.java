@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.ConsensusOptions;
-import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.membership.Membership;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -19,7 +19,7 @@ public final class CoreProbe {
     }
 
     public static Environment environment(ReplicaFacade replica) {
-        return replica.core.world;
+        return replica.core.env;
     }
 
     public static Membership membership(ReplicaFacade replica) {
@@ -31,11 +31,11 @@ public final class CoreProbe {
         return replica.core.consensus.leader();
     }
 
-    public static long heapUnderWay(ReplicaFacade replica) {
-        return replica.core.heap.underWay().used();
+    public static long heapInFlight(ReplicaFacade replica) {
+        return replica.core.heap.inFlight().used();
     }
 
-    public static ClockNote clockNote(ReplicaFacade replica) {
+    public static ClockCheckpoint clockNote(ReplicaFacade replica) {
         return replica.core.wallClock.latest();
     }
 }

@@ -19,35 +19,35 @@ class DiskWatchTest {
     private final SegmentedLog log = DataDirectory.open(device, "node01", () -> new UUID(1, 1))
             .openLog(LogOptions.defaults().withWatermark(32 << 20, 0.99), (payload, slot) -> payload, task -> {});
     private final DiskWatch watch = new DiskWatch(log, Runnable::run);
-    private final List<String> told = new ArrayList<>();
+    private final List<String> reports = new ArrayList<>();
     private long now;
 
-    private void passes(int seconds, int megabytes) {
+    private void advance(int seconds, int megabytes) {
         for (int i = 0; i < 2 * seconds; i++) {
             now += HALF_A_SECOND;
             device.capacity(device.used() + ((long) megabytes << 20));
             watch.tick(now);
-            String news = watch.news(now);
-            if (news != null) {
-                told.add(news);
+            String report = watch.pollReport(now);
+            if (report != null) {
+                reports.add(report);
             }
         }
     }
 
     /** At the limit, sends and takes alternately use and free a little space. */
     @Test
-    void aDiskThatStaysAtTheLimitIsToldOnce() {
-        passes(10, 33);
-        assertThat(told).isEmpty();
+    void diskFlappingAtLimitIsReportedOnce() {
+        advance(10, 33);
+        assertThat(reports).isEmpty();
         for (int i = 0; i < 100; i++) {
-            passes(1, 31);
-            passes(3, 33);
+            advance(1, 31);
+            advance(3, 33);
         }
-        assertThat(told)
+        assertThat(reports)
                 .singleElement()
                 .asString()
                 .startsWith("disk nearly full: 31 MiB free, 32 MiB must stay free: free some space");
-        passes(20, 33);
-        assertThat(told).hasSize(2).last().asString().startsWith("the disk has enough space again: 33 MiB free");
+        advance(20, 33);
+        assertThat(reports).hasSize(2).last().asString().startsWith("the disk has enough space again: 33 MiB free");
     }
 }

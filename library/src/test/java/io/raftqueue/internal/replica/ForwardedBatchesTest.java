@@ -9,7 +9,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -27,7 +27,7 @@ class ForwardedBatchesTest {
     private static final UUID A = new UUID(0, 1);
     private static final UUID B = new UUID(0, 2);
 
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
     private ReplicaCore core = leader();
 
     ForwardedBatchesTest() {
@@ -37,19 +37,19 @@ class ForwardedBatchesTest {
     /** Starts a node as the only voter. */
     private ReplicaCore leader() {
         ReplicaCore started = node.start(new Begin.Bootstrap());
-        node.pass(started, 2_000);
+        node.advance(started, 2_000);
         return started;
     }
 
     private void members(UUID... learners) {
         Configuration now = core.consensus.configuration();
-        List<Member> members = new ArrayList<>(List.of(now.member(LoneCore.SELF)));
+        List<Member> members = new ArrayList<>(List.of(now.member(IsolatedCore.SELF)));
         for (UUID learner : learners) {
             members.add(new Member(name(learner), learner, name(learner) + ":3001", "", false));
         }
         core.consensus.changeConfiguration(new Configuration(now.clusterId(), members), true, node.now);
         node.endOfBatch(core);
-        node.said.clear();
+        node.sentMessages.clear();
         node.targets.clear();
     }
 
@@ -57,13 +57,13 @@ class ForwardedBatchesTest {
         return member.equals(A) ? "A" : "B";
     }
 
-    private void comes(UUID member, long epoch, long serial) {
-        comes(member, epoch, serial, new Command.Purge("q"));
+    private void forward(UUID member, long epoch, long serial) {
+        forward(member, epoch, serial, new Command.Purge("q"));
     }
 
-    private int comes(UUID member, long epoch, long serial, Command... commands) {
+    private int forward(UUID member, long epoch, long serial, Command... commands) {
         byte[] batch = CommandCodec.encode(new CommandBatch(member, epoch, serial, List.of(commands)));
-        core.forwarded.forwarded(member, new Forward(epoch, serial, batch));
+        core.forwarded.onForward(member, new Forward(epoch, serial, batch));
         return batch.length;
     }
 
@@ -83,71 +83,71 @@ class ForwardedBatchesTest {
                 .toList();
     }
 
-    private List<String> refused() {
-        List<String> refused = new ArrayList<>();
-        for (int i = 0; i < node.said.size(); i++) {
-            if (node.said.get(i) instanceof ForwardRefused r) {
-                refused.add(name(node.targets.get(i)) + r.epoch() + ":" + r.expectedSerial());
+    private List<String> rejected() {
+        List<String> rejected = new ArrayList<>();
+        for (int i = 0; i < node.sentMessages.size(); i++) {
+            if (node.sentMessages.get(i) instanceof ForwardRejected r) {
+                rejected.add(name(node.targets.get(i)) + r.epoch() + ":" + r.expectedSerial());
             }
         }
-        return refused;
+        return rejected;
     }
 
     @Test
-    void eachMembersBatchesAreAppendedOnceAndInTheirOrder() {
-        comes(A, 1, 1);
-        comes(B, 1, 1);
-        comes(A, 1, 2);
-        comes(A, 1, 1);
-        comes(A, 1, 2);
-        comes(B, 1, 2);
+    void batchesAreAppendedOnceInOrder() {
+        forward(A, 1, 1);
+        forward(B, 1, 1);
+        forward(A, 1, 2);
+        forward(A, 1, 1);
+        forward(A, 1, 2);
+        forward(B, 1, 2);
         assertThat(appended()).containsExactly("A1:1", "B1:1", "A1:2", "B1:2");
-        assertThat(refused()).isEmpty();
+        assertThat(rejected()).isEmpty();
     }
 
     @Test
-    void aGapIsRefusedWithTheSerialThatIsDue() {
-        comes(A, 1, 1);
-        comes(A, 1, 3);
-        comes(A, 1, 4);
-        assertThat(refused()).containsExactly("A1:2", "A1:2");
-        comes(A, 1, 2);
-        comes(A, 1, 3);
+    void gapIsRejectedWithExpectedSerial() {
+        forward(A, 1, 1);
+        forward(A, 1, 3);
+        forward(A, 1, 4);
+        assertThat(rejected()).containsExactly("A1:2", "A1:2");
+        forward(A, 1, 2);
+        forward(A, 1, 3);
         assertThat(appended()).containsExactly("A1:1", "A1:2", "A1:3");
     }
 
     @Test
-    void theStateKnowsWhatEarlierTermsApplied() {
-        comes(A, 1, 1);
-        comes(A, 1, 2);
+    void batchesAppliedInEarlierTermsAreDeduplicated() {
+        forward(A, 1, 1);
+        forward(A, 1, 2);
         node.endOfBatch(core);
         core.forwarded.termChanged();
-        comes(A, 1, 2);
-        comes(A, 1, 4);
-        comes(A, 1, 3);
+        forward(A, 1, 2);
+        forward(A, 1, 4);
+        forward(A, 1, 3);
         assertThat(appended()).containsExactly("A1:1", "A1:2", "A1:3");
-        assertThat(refused()).containsExactly("A1:3");
+        assertThat(rejected()).containsExactly("A1:3");
     }
 
     @Test
-    void whatComesBeforeTheNoOpIsAppliedWaitsOnceEach() {
+    void batchesBeforeNoOpAreQueuedOnce() {
         core.consensus.restart(node.now);
-        node.now += 10_000 * LoneCore.MILLI;
+        node.now += 10_000 * IsolatedCore.MILLI;
         node.tick(core);
         assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
         assertThat(core.ready()).isFalse();
         for (int i = 0; i < 10; i++) {
-            comes(A, 1, 1);
-            comes(A, 1, 2);
+            forward(A, 1, 1);
+            forward(A, 1, 2);
         }
-        comes(B, 1, 1); // queued behind the waiting batches
-        assertThat(core.forwarded.lackingRoom()).isPositive();
+        forward(B, 1, 1); // queued behind the waiting batches
+        assertThat(core.forwarded.bytesNeeded()).isPositive();
         assertThat(appended()).containsExactly("A1:1", "A1:2", "B1:1");
     }
 
     /** Otherwise commands that store nothing would be blocked behind it, including the takes that free space. */
     @Test
-    void aBatchWithoutRoomIsAppendedWithoutItsMessages() {
+    void sendsAreStrippedFromBatchOnFullDisk() {
         var message = new MessageBody(new byte[256 << 10], "", Map.of(), 0, null);
         var take = new Command.Take("q", 1);
         node.segmentBytes = 256 << 10;
@@ -155,86 +155,86 @@ class ForwardedBatchesTest {
         core = leader();
         members(A, B);
         node.disk.capacity(node.disk.used());
-        int size = comes(A, 1, 1, new Command.Send("q", message), take, new Command.Purge("q"));
+        int size = forward(A, 1, 1, new Command.Send("q", message), take, new Command.Purge("q"));
         CommandBatch entry = entries().get(0);
         assertThat(entry.serial()).isEqualTo(1);
         assertThat(entry.commands()).hasSize(3).contains(take).noneMatch(c -> c instanceof Command.Send);
-        assertThat(core.forwarded.lackingRoom()).isEqualTo(size);
-        comes(A, 1, 2);
+        assertThat(core.forwarded.bytesNeeded()).isEqualTo(size);
+        forward(A, 1, 2);
         assertThat(appended()).hasSize(2);
     }
 
     @Test
-    void onlyWhatCanBeReadAndIsTheSendersOwnIsTaken() {
+    void malformedOrForeignBatchIsRejected() {
         byte[] batch = CommandCodec.encode(new CommandBatch(A, 1, 2, List.of(new Command.Purge("q"))));
         ForwardedBatches.check(A, new Forward(1, 2, batch));
-        Map<String, Runnable> unread = Map.of(
+        Map<String, Runnable> invalid = Map.of(
                 "another's", () -> ForwardedBatches.check(B, new Forward(1, 2, batch)),
                 "of another epoch", () -> ForwardedBatches.check(A, new Forward(2, 2, batch)),
                 "of another number", () -> ForwardedBatches.check(A, new Forward(1, 3, batch)),
                 "cut short", () -> ForwardedBatches.check(A, new Forward(1, 2, Arrays.copyOf(batch, batch.length - 1))),
                 "noise", () -> ForwardedBatches.check(A, new Forward(1, 2, new byte[] {1, 2, 3})));
-        unread.forEach(
-                (what, check) -> assertThatThrownBy(check::run).as(what).isInstanceOf(IllegalArgumentException.class));
+        invalid.forEach((description, check) ->
+                assertThatThrownBy(check::run).as(description).isInstanceOf(IllegalArgumentException.class));
     }
 
     @Test
-    void aFullDiskMakesBatchesWaitUntilThereIsRoom() {
+    void batchesWaitForDiskSpace() {
         node.disk.capacity(node.disk.used());
-        comes(A, 1, 1);
+        forward(A, 1, 1);
         assertThat(appended()).isEmpty();
         node.disk.capacity(Long.MAX_VALUE / 4);
         assertThat(appended()).containsExactly("A1:1");
     }
 
     @Test
-    void aNewStartOfAMemberCountsAnewAndAnOlderEpochIsForTheStateToRefuse() {
-        comes(A, 1, 1);
-        comes(A, 2, 1);
-        comes(A, 1, 2); // possibly from a restored directory, whose member must learn that its epoch is stale
+    void newEpochResetsSerialAndStaleEpochIsLeftToStateMachine() {
+        forward(A, 1, 1);
+        forward(A, 2, 1);
+        forward(A, 1, 2); // possibly from a restored directory, whose member must learn that its epoch is stale
         core.forwarded.forget(A, 1);
-        comes(A, 2, 1);
-        comes(A, 2, 2);
+        forward(A, 2, 1);
+        forward(A, 2, 2);
         assertThat(appended()).containsExactly("A1:1", "A2:1", "A1:2", "A2:2");
     }
 
     @Test
-    void whoDoesNotLeadTakesNothingAndALeaderForgetsItsLastTerm() {
-        comes(A, 1, 1);
+    void followerDropsBatchesAndNewTermResetsTracking() {
+        forward(A, 1, 1);
         core.forwarded.termChanged();
-        comes(A, 1, 1); // possibly lost with that term, so the state machine decides
+        forward(A, 1, 1); // possibly lost with that term, so the state machine decides
         assertThat(appended()).containsExactly("A1:1", "A1:1");
         core.consensus.restart(node.now);
-        comes(A, 1, 2);
-        assertThat(core.forwarded.lackingRoom()).as("it does not wait").isZero();
-        node.pass(core, 10_000);
+        forward(A, 1, 2);
+        assertThat(core.forwarded.bytesNeeded()).as("it does not wait").isZero();
+        node.advance(core, 10_000);
         assertThat(appended()).hasSize(2);
     }
 
     @Test
-    void batchesOfWhoIsNoMemberAreNotAppended() {
+    void batchesFromNonMembersAreNotAppended() {
         members(A);
-        comes(B, 1, 1);
+        forward(B, 1, 1);
         assertThat(appended()).isEmpty();
         members(A, B);
-        comes(B, 1, 1);
+        forward(B, 1, 1);
         assertThat(appended()).containsExactly("B1:1");
     }
 
     @Test
-    void aBatchThatMayNotBeProposedWhileLeadershipIsHandedOnIsNotCounted() {
+    void batchDroppedDuringLeadershipTransferCanBeResent() {
         Configuration now = core.consensus.configuration();
         List<Member> members =
-                List.of(now.member(LoneCore.SELF), now.member(A), new Member("B", B, "B:3001", "", true));
+                List.of(now.member(IsolatedCore.SELF), now.member(A), new Member("B", B, "B:3001", "", true));
         core.consensus.changeConfiguration(new Configuration(now.clusterId(), members), true, node.now);
         core.consensus.transferLeadership(B, node.now);
-        comes(A, 1, 1);
+        forward(A, 1, 1);
         assertThat(appended()).isEmpty();
         for (int i = 0; i < 100; i++) { // the transfer times out; a single large step would count as a stall
-            node.now += 100 * LoneCore.MILLI;
+            node.now += 100 * IsolatedCore.MILLI;
             core.consensus.flush(core.sampleClocks().nanos());
         }
-        comes(A, 1, 1);
+        forward(A, 1, 1);
         assertThat(appended()).containsExactly("A1:1");
     }
 }

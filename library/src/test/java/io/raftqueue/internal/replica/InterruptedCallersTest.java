@@ -26,7 +26,7 @@ class InterruptedCallersTest {
     }
 
     /** Runs the work on a new thread and interrupts that thread after the given delay. */
-    private static void interrupted(Runnable work, int afterMicros) throws InterruptedException {
+    private static void runInterrupted(Runnable work, int afterMicros) throws InterruptedException {
         Thread caller = new Thread(work, "caller");
         caller.start();
         caller.join(afterMicros / 1_000, afterMicros % 1_000 * 1_000);
@@ -36,12 +36,12 @@ class InterruptedCallersTest {
 
     @Test
     @Tag("slow")
-    void startsAndClosesAllTheSameAndLeavesTheDirectoryFree() throws Exception {
+    void interruptedStartAndCloseSucceedAndReleaseDirectory() throws Exception {
         Random random = new Random(7);
         int sent = 0;
         for (int round = 0; round < ROUNDS; round++) {
             RaftNode[] started = new RaftNode[1];
-            interrupted(() -> started[0] = start(), random.nextInt(60_000));
+            runInterrupted(() -> started[0] = start(), random.nextInt(60_000));
             assertThat(started[0]).as("started in round %d", round).isNotNull();
             started[0].awaitReady(Duration.ofSeconds(60));
             RaftQueue<String> queue = started[0].queue("orders", PayloadCodec.string());
@@ -50,7 +50,7 @@ class InterruptedCallersTest {
                 sent++;
             }
             var unused = started[0].snapshot();
-            interrupted(started[0]::close, random.nextInt(8_000));
+            runInterrupted(started[0]::close, random.nextInt(8_000));
             assertThat(started[0].status().lastError()).as("round %d", round).isNull();
         }
         try (RaftNode last = start()) {

@@ -22,15 +22,15 @@ class LeaseSimulationTest {
     }
 
     @Test
-    void aLeaseIsItsWorkersAndNothingIsDoneTwiceOrLost() {
+    void leasesAreExclusiveAndNothingIsDuplicatedOrLost() {
         NodeCampaign c =
-                NodeCampaign.run(FIRST_SEED, SCHEDULES, o -> !o.verdicts().isEmpty(), this::schedule);
+                NodeCampaign.run(FIRST_SEED, SCHEDULES, o -> !o.violations().isEmpty(), this::schedule);
         System.out.println("with workers: " + c.summary() + "; " + tally);
         if (c.failure != null) {
             System.out.println(NodeCampaign.explain(c.failure, this::schedule));
         }
         assertThat(c.failure).isNull();
-        assertThat(tally.ended).isPositive();
+        assertThat(tally.expired).isPositive();
         assertThat(tally.rewritten).isPositive();
     }
 }

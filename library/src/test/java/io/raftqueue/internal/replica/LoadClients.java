@@ -36,7 +36,7 @@ final class LoadClients {
     private record Call(
             SimulatedMember at, Command command, List<Sent> messages, long called, CompletableFuture<Result> result) {}
 
-    private static final class Queue {
+    private static final class QueueModel {
         /** Acknowledged messages that have not been taken or purged, by number. */
         final Map<Long, Sent> stored = new TreeMap<>();
 
@@ -45,42 +45,42 @@ final class LoadClients {
     }
 
     /** The expected state when the disk backups were started. */
-    private record Known(Map<String, Set<Long>> stored, Set<Long> taken) {}
+    private record Checkpoint(Map<String, Set<Long>> stored, Set<Long> taken) {}
 
     /** How long after a snapshot install a taken body may be missing. */
-    private static final long SNAPSHOT_CAME_NANOS = 5_000 * SimulatedNodes.MILLI;
+    private static final long SNAPSHOT_GRACE_NANOS = 5_000 * SimulatedNodes.MILLI;
 
     private final SimulatedNodes nodes;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final List<Call> calls = new ArrayList<>();
-    private final Map<String, Queue> queues = new TreeMap<>();
+    private final Map<String, QueueModel> queues = new TreeMap<>();
     /** The ID of each message in its queue. */
     private final Map<Long, Long> ids = new HashMap<>();
 
     private final Set<Long> taken = new HashSet<>();
-    private final Set<Long> refused = new HashSet<>();
+    private final Set<Long> rejected = new HashSet<>();
     /** Returned messages, which may be delivered once more. */
-    private final Set<Long> handedBack = new HashSet<>();
+    private final Set<Long> returned = new HashSet<>();
 
-    private Known known = new Known(Map.of(), Set.of());
+    private Checkpoint checkpoint = new Checkpoint(Map.of(), Set.of());
     private long order;
 
     /** The fraction of taken messages that are returned. */
-    double returns;
+    double returnRatio;
 
     /** Set by a mutant that the checkers must detect. */
-    boolean keepsWhatItPutsBack;
+    boolean keepsReturnedMessages;
 
     long offeredBytes;
     long storedBytes;
-    int answered;
+    int succeeded;
     int failed;
     String firstFailure = "";
 
-    LoadClients(SimulatedNodes nodes, long patienceMillis) {
+    LoadClients(SimulatedNodes nodes, long timeoutMillis) {
         this.nodes = nodes;
-        this.patienceNanos = patienceMillis * SimulatedNodes.MILLI;
-        nodes.others = this;
+        this.timeoutNanos = timeoutMillis * SimulatedNodes.MILLI;
+        nodes.loadClients = this;
     }
 
     int waiting() {
@@ -111,8 +111,8 @@ final class LoadClients {
                 messages);
     }
 
-    void take(SimulatedMember at, String queue, int most) {
-        submit(at, new Command.Take(queue, most), List.of());
+    void take(SimulatedMember at, String queue, int max) {
+        submit(at, new Command.Take(queue, max), List.of());
     }
 
     void submit(SimulatedMember at, Command command) {
@@ -122,11 +122,11 @@ final class LoadClients {
     private void submit(SimulatedMember at, Command command, List<Sent> messages) {
         CompletableFuture<Result> result = new CompletableFuture<>();
         calls.add(new Call(at, command, messages, ++order, result));
-        at.submit(command, result, patienceNanos);
+        at.submit(command, result, timeoutNanos);
     }
 
     /** Processes the calls that have completed. */
-    void settle() {
+    void processResults() {
         for (int i = 0; i < calls.size(); ) {
             Call c = calls.get(i);
             if (!c.result().isDone()) {
@@ -135,40 +135,40 @@ final class LoadClients {
             }
             calls.remove(i);
             try {
-                answered(c, c.result().join());
-                answered++;
+                onResult(c, c.result().join());
+                succeeded++;
             } catch (CompletionException e) {
-                failed(c, e.getCause());
+                onFailure(c, e.getCause());
             } catch (CancellationException e) {
-                failed(c, e);
+                onFailure(c, e);
             }
         }
     }
 
-    private Queue queue(Command command) {
-        return queues.computeIfAbsent(command.queue(), name -> new Queue());
+    private QueueModel queue(Command command) {
+        return queues.computeIfAbsent(command.queue(), name -> new QueueModel());
     }
 
-    private void answered(Call c, Result result) {
+    private void onResult(Call c, Result result) {
         if (result instanceof Result.Sent sent) {
             if (sent.count() != c.messages().size()) {
-                nodes.wrong("answer: " + c.command() + " got the result of another call, " + sent);
+                nodes.reportViolation("answer: " + c.command() + " got the result of another call, " + sent);
                 return;
             }
             for (int i = 0; i < sent.count(); i++) {
                 Sent message = c.messages().get(i);
                 storedBytes += message.bytes();
-                at(message.number(), sent.firstId() + i);
+                checkId(message.number(), sent.firstId() + i);
                 if (!taken.contains(message.number())) {
                     queue(c.command()).stored.put(message.number(), message);
                 }
             }
         } else if (result instanceof Result.Taken run) {
-            taken(c, run);
+            onTaken(c, run);
         } else if (result instanceof Result.PutBack back
                 && back.count() == c.messages().size()) {
             for (Sent message : c.messages()) {
-                if (handedBack.remove(message.number())) {
+                if (returned.remove(message.number())) {
                     taken.remove(message.number());
                     queue(c.command()).stored.put(message.number(), message);
                 }
@@ -176,73 +176,73 @@ final class LoadClients {
         } else if (result instanceof Result.Purged || result instanceof Result.Deleted) {
             queue(c.command()).clearedAt = ++order;
         } else if (result instanceof Result.Refused) {
-            c.messages().forEach(message -> refused.add(message.number()));
+            c.messages().forEach(message -> rejected.add(message.number()));
         }
     }
 
     /** Checks that a message has the same ID wherever it is observed. */
-    private void at(long number, long id) {
+    private void checkId(long number, long id) {
         Long before = ids.putIfAbsent(number, id);
         if (before != null && before != id) {
-            nodes.wrong("body: " + number + " was message " + before + " of its queue and is " + id);
+            nodes.reportViolation("body: " + number + " was message " + before + " of its queue and is " + id);
         }
     }
 
-    private void taken(Call c, Result.Taken run) {
+    private void onTaken(Call c, Result.Taken run) {
         List<Sent> back = new ArrayList<>();
         List<Command.Returned> bodies = new ArrayList<>();
         for (int i = 0; i < run.count(); i++) {
             byte[] stored = c.at().isOff() ? null : c.at().core.log.body(run.bodyQueue(), run.firstBody() + i);
             if (stored == null) {
-                if (c.at().isOff() || nodes.now - c.at().installedAt < SNAPSHOT_CAME_NANOS) {
+                if (c.at().isOff() || nodes.now - c.at().installedAt < SNAPSHOT_GRACE_NANOS) {
                     queue(c.command())
                             .unknownTakes++; // a power cut or snapshot install happened before the body was read
                     continue;
                 }
-                nodes.wrong("body: message " + (run.firstId() + i) + " of "
+                nodes.reportViolation("body: message " + (run.firstId() + i) + " of "
                         + c.command().queue() + " was taken at " + c.at().name + ", and its body is gone");
                 return;
             }
             MessageBody message = MessageCodec.decode(stored);
-            takenOne(c, run.firstId() + i, message);
-            if (returns > 0 && nodes.random.nextDouble() < returns) {
+            onMessageTaken(c, run.firstId() + i, message);
+            if (returnRatio > 0 && nodes.random.nextDouble() < returnRatio) {
                 back.add(new Sent(message.sentAtMillis(), message.payload().length, ++order));
                 bodies.add(new Command.Returned(run.firstId() + i, message));
             }
         }
-        if (!back.isEmpty() && SimulatedNodes.runs(c.at())) {
-            back.stream().filter(message -> !keepsWhatItPutsBack).forEach(message -> handedBack.add(message.number()));
+        if (!back.isEmpty() && SimulatedNodes.isRunning(c.at())) {
+            back.stream().filter(message -> !keepsReturnedMessages).forEach(message -> returned.add(message.number()));
             submit(c.at(), new Command.PutBack(c.command().queue(), run.queueUid(), bodies), back);
         }
     }
 
-    private void takenOne(Call c, long id, MessageBody message) {
+    private void onMessageTaken(Call c, long id, MessageBody message) {
         long number = message.sentAtMillis();
-        at(number, id);
+        checkId(number, id);
         Sent sent = queue(c.command()).stored.remove(number);
         if (sent != null && sent.bytes() != message.payload().length) {
-            nodes.wrong(
+            nodes.reportViolation(
                     "body: message " + id + " was sent as " + sent + " and has " + message.payload().length + " bytes");
         }
-        if (!taken.add(number) && !handedBack.remove(number)) {
-            nodes.wrong("twice: message " + id + " of " + c.command().queue());
+        if (!taken.add(number) && !returned.remove(number)) {
+            nodes.reportViolation("twice: message " + id + " of " + c.command().queue());
         }
-        if (refused.contains(number)) {
-            nodes.wrong("not applied: reported to the sender of message " + id + " of "
+        if (rejected.contains(number)) {
+            nodes.reportViolation("not applied: reported to the sender of message " + id + " of "
                     + c.command().queue() + ", but it was delivered");
         }
     }
 
-    private void failed(Call c, Throwable why) {
+    private void onFailure(Call c, Throwable cause) {
         failed++;
         if (firstFailure.isEmpty()) {
-            firstFailure = why.toString();
+            firstFailure = cause.toString();
         }
-        if (why instanceof NoLeaderException
-                || why instanceof OverloadedException
-                || why instanceof StorageFullException) {
+        if (cause instanceof NoLeaderException
+                || cause instanceof OverloadedException
+                || cause instanceof StorageFullException) {
             if (!(c.command() instanceof Command.PutBack)) {
-                c.messages().forEach(message -> refused.add(message.number()));
+                c.messages().forEach(message -> rejected.add(message.number()));
                 return;
             }
         }
@@ -261,8 +261,8 @@ final class LoadClients {
     }
 
     /** Marks the outcome of all calls on a failed member as unknown. */
-    void unanswered(SimulatedMember gone) {
-        settle();
+    void abandonCalls(SimulatedMember gone) {
+        processResults();
         calls.removeIf(c -> {
             if (c.at() == gone) {
                 outcomeUnknown(c.command());
@@ -272,26 +272,26 @@ final class LoadClients {
     }
 
     /** Abandons the calls on removed members, which never respond. */
-    void giveUpCallsElsewhere(List<SimulatedMember> askable) {
+    void abandonCallsOutside(List<SimulatedMember> activeMembers) {
         calls.stream()
                 .map(Call::at)
-                .filter(at -> !askable.contains(at))
+                .filter(at -> !activeMembers.contains(at))
                 .toList()
-                .forEach(this::unanswered);
+                .forEach(this::abandonCalls);
     }
 
     /** Records the expected state before the disks are backed up. */
-    void copied() {
+    void onBackup() {
         Map<String, Set<Long>> stored = new TreeMap<>();
         queues.forEach((name, queue) -> stored.put(name, Set.copyOf(queue.stored.keySet())));
-        known = new Known(stored, Set.copyOf(taken));
+        checkpoint = new Checkpoint(stored, Set.copyOf(taken));
     }
 
     /** Rolls back to the backup: messages stored since may be gone, and messages taken since may be redelivered. */
-    void restored() {
-        queues.forEach(
-                (name, queue) -> queue.stored.keySet().retainAll(known.stored().getOrDefault(name, Set.of())));
-        taken.retainAll(known.taken());
+    void onRestore() {
+        queues.forEach((name, queue) ->
+                queue.stored.keySet().retainAll(checkpoint.stored().getOrDefault(name, Set.of())));
+        taken.retainAll(checkpoint.taken());
     }
 
     /** Checks, once the queues are empty, that every stored message was taken or purged. */
@@ -301,7 +301,7 @@ final class LoadClients {
                     .filter(sent -> sent.called() > queue.clearedAt)
                     .count();
             if (missing > queue.unknownTakes) {
-                nodes.wrong("lost: " + missing + " messages of " + name + " were stored and never delivered, "
+                nodes.reportViolation("lost: " + missing + " messages of " + name + " were stored and never delivered, "
                         + queue.unknownTakes + " may have been taken by calls with an unknown outcome");
             }
         });
@@ -313,7 +313,7 @@ final class LoadClients {
     void requireCommitted(LongPredicate isCommitted) {
         queues.forEach((name, queue) -> queue.stored.keySet().forEach(number -> {
             if (!isCommitted.test(number)) {
-                nodes.wrong("lost: message " + ids.get(number) + " of " + name
+                nodes.reportViolation("lost: message " + ids.get(number) + " of " + name
                         + " was reported as stored, but no member committed it");
             }
         }));

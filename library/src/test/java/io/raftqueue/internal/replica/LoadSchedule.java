@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -18,14 +18,14 @@ import java.util.stream.IntStream;
 final class LoadSchedule {
     private static final int STEP_MILLIS = 5;
     private static final int SECONDS = 4;
-    private static final int LARGEST = 1 << 20;
-    private static final int MOST_BYTES = 24 << 20;
-    private static final int MOST_WAITING_BYTES = 8 << 20;
+    private static final int MAX_MESSAGE_BYTES = 1 << 20;
+    private static final int MAX_OFFERED_BYTES = 24 << 20;
+    private static final int MAX_IN_FLIGHT_BYTES = 8 << 20;
     /** A message travels to the leader, and from there to each follower. */
     private static final int BYTES_PER_STORED = 3;
 
-    private static final int PATIENCE_MILLIS = 30_000;
-    private static final int HANGS_MILLIS = 3_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final int STALL_MILLIS = 3_000;
 
     /** The workload. */
     public enum Kind {
@@ -52,25 +52,23 @@ final class LoadSchedule {
      * @param queues the number of distinct queue names
      * @param takeRatio the fraction of sends that are followed by a take
      */
-    record Scene(
+    record Parameters(
             Kind kind,
             long bytesPerSecond,
             int roundTripMillis,
             int forceMicros,
             int hangMillis,
             double share,
-            int largest,
+            int maxMessageBytes,
             int queues,
-            double taken) {
-        static Scene draw(Kind kind, RandomGenerator random) {
-            if (kind
-                    == Kind
-                            .HANGING_DISK) { // write less than a segment during the stall, because creating a segment
-                                             // blocks on the disk
-                return new Scene(kind, 12_500_000L, random.nextInt(100), 100, 0, 0.02, 1 << 12, 4, 0.5);
+            double takeRatio) {
+        static Parameters draw(Kind kind, RandomGenerator random) {
+            if (kind == Kind.HANGING_DISK) { // write less than a segment during the stall, because creating a segment
+                // blocks on the disk
+                return new Parameters(kind, 12_500_000L, random.nextInt(100), 100, 0, 0.02, 1 << 12, 4, 0.5);
             }
             boolean documents = kind == Kind.NOTES || kind == Kind.SATURATED || kind == Kind.ABSENCE;
-            return new Scene(
+            return new Parameters(
                     kind,
                     12_500_000L << (kind == Kind.SATURATED || kind == Kind.LARGE_BATCH ? 0 : random.nextInt(4)),
                     random.nextInt(3) == 0 ? random.nextInt(300) : random.nextInt(10),
@@ -85,19 +83,19 @@ final class LoadSchedule {
 
     final long seed;
     final SimulatedNodes nodes;
-    final Scene scene;
+    final Parameters parameters;
     final LoadClients clients;
     private final NodeRandom random;
     private final NodeDelivery delivery;
     private long term;
 
     LoadSchedule(long seed, Kind kind) {
-        this(seed, Scene.draw(kind, new NodeRandom(seed)));
+        this(seed, Parameters.draw(kind, new NodeRandom(seed)));
     }
 
-    LoadSchedule(long seed, Scene scene) {
+    LoadSchedule(long seed, Parameters parameters) {
         this.seed = seed;
-        this.scene = scene;
+        this.parameters = parameters;
         nodes = new SimulatedNodes(seed);
         nodes.options = ConsensusOptions.defaults();
         nodes.logOptions = LogOptions.defaults()
@@ -106,48 +104,54 @@ final class LoadSchedule {
                 .withWatermark(0, 0);
         random = nodes.random;
         delivery = new NodeDelivery(nodes, random);
-        clients = new LoadClients(nodes, PATIENCE_MILLIS);
+        clients = new LoadClients(nodes, TIMEOUT_MILLIS);
     }
 
     /** Runs the schedule and returns the violations, if any. */
     List<String> run() {
-        nodes.found(3);
-        passes(5_000, 50);
-        nodes.network.bytesPerSecond = scene.bytesPerSecond;
-        nodes.network.oneWayNanos = scene.roundTripMillis * SimulatedNodes.MILLI / 2;
-        nodes.members.forEach(m -> m.disk.forcesTake(this::force));
-        passes(2_000, STEP_MILLIS);
-        if (nodes.serving() == null) {
-            nodes.wrong(NodeSchedule.STUCK + "no leader at the beginning");
-            return nodes.verdicts;
+        nodes.bootstrap(3);
+        advanceInSteps(5_000, 50);
+        nodes.network.bytesPerSecond = parameters.bytesPerSecond;
+        nodes.network.oneWayNanos = parameters.roundTripMillis * SimulatedNodes.MILLI / 2;
+        nodes.members.forEach(m -> m.disk.fsyncLatency(this::force));
+        advanceInSteps(2_000, STEP_MILLIS);
+        if (nodes.servingLeader() == null) {
+            nodes.reportViolation(NodeSchedule.STUCK + "no leader at the beginning");
+            return nodes.violations;
         }
-        term = nodes.serving().core.consensus.term();
-        List<Runnable> phases = new ArrayList<>(List.of(this::work, this::finish));
-        if (scene.kind == Kind.LARGE_BATCH) {
+        term = nodes.servingLeader().core.consensus.term();
+        List<Runnable> phases = new ArrayList<>(List.of(this::offerLoad, this::finish));
+        if (parameters.kind == Kind.LARGE_BATCH) {
             phases.addAll(List.of(this::largeBatch, this::finish));
-        } else if (scene.kind == Kind.ABSENCE) {
-            phases.add(this::absence);
-        } else if (scene.kind == Kind.HANGING_DISK) {
-            phases.add(0, () -> nodes.serving().disk.forcesTake(() -> HANGS_MILLIS * SimulatedNodes.MILLI));
-            phases.add(() -> nodes.members.forEach(m -> m.disk.forcesTake(this::force)));
+        } else if (parameters.kind == Kind.ABSENCE) {
+            phases.add(this::restartFollower);
+        } else if (parameters.kind == Kind.HANGING_DISK) {
+            phases.add(0, () -> nodes.servingLeader().disk.fsyncLatency(() -> STALL_MILLIS * SimulatedNodes.MILLI));
+            phases.add(() -> nodes.members.forEach(m -> m.disk.fsyncLatency(this::force)));
         }
-        phases.addAll(
-                List.of(() -> rest("with a backlog"), this::drain, clients::requireNothingLost, () -> rest("drained")));
+        phases.addAll(List.of(
+                () -> checkIdle("with a backlog"),
+                this::drain,
+                clients::requireNothingLost,
+                () -> checkIdle("drained")));
         for (Runnable phase : phases) {
-            if (nodes.verdicts.isEmpty()) {
+            if (nodes.violations.isEmpty()) {
                 phase.run();
             }
         }
-        return nodes.verdicts;
+        return nodes.violations;
     }
 
     private void largeBatch() {
-        clients.send(any(), queue(), IntStream.generate(() -> LARGEST).limit(15).toArray());
+        clients.send(
+                any(),
+                queue(),
+                IntStream.generate(() -> MAX_MESSAGE_BYTES).limit(15).toArray());
     }
 
     private long force() {
-        boolean hangs = scene.hangMillis > 0 && random.nextInt(400) == 0;
-        return hangs ? scene.hangMillis * SimulatedNodes.MILLI : scene.forceMicros * 1_000L;
+        boolean hangs = parameters.hangMillis > 0 && random.nextInt(400) == 0;
+        return hangs ? parameters.hangMillis * SimulatedNodes.MILLI : parameters.forceMicros * 1_000L;
     }
 
     private SimulatedMember any() {
@@ -155,68 +159,68 @@ final class LoadSchedule {
     }
 
     private String queue() {
-        return "queue" + random.nextInt(scene.queues);
+        return "queue" + random.nextInt(parameters.queues);
     }
 
     /** Returns a random size, with each size class equally likely. */
     private int size() {
-        int most = random.nextInt(scene.largest) + 1;
-        return random.nextInt(Math.min(most, 1 << random.nextInt(21)) + 1);
+        int max = random.nextInt(parameters.maxMessageBytes) + 1;
+        return random.nextInt(Math.min(max, 1 << random.nextInt(21)) + 1);
     }
 
     /** Offers the load. The leader's link carries each message once per follower. */
-    private void work() {
-        double perStep = scene.share * scene.bytesPerSecond / 2 * STEP_MILLIS / 1_000;
+    private void offerLoad() {
+        double perStep = parameters.share * parameters.bytesPerSecond / 2 * STEP_MILLIS / 1_000;
         double due = 0;
-        for (int i = 0; i < SECONDS * 1_000 / STEP_MILLIS && clients.offeredBytes < MOST_BYTES; i++) {
-            due = Math.min(due + perStep, LARGEST);
-            for (int n = 0; n < 8 && due > 0 && clients.waitingBytes() < MOST_WAITING_BYTES; n++) {
+        for (int i = 0; i < SECONDS * 1_000 / STEP_MILLIS && clients.offeredBytes < MAX_OFFERED_BYTES; i++) {
+            due = Math.min(due + perStep, MAX_MESSAGE_BYTES);
+            for (int n = 0; n < 8 && due > 0 && clients.waitingBytes() < MAX_IN_FLIGHT_BYTES; n++) {
                 long before = clients.offeredBytes;
                 call();
                 due -= clients.offeredBytes - before + 100;
             }
-            pass(STEP_MILLIS);
+            advance(STEP_MILLIS);
         }
     }
 
     /** Checks that a restarted follower receives only what it missed, not the whole backlog. */
-    private void absence() {
-        SimulatedMember leader = nodes.serving();
-        SimulatedMember away = nodes.members.get((leader.slot + 1) % nodes.members.size());
-        nodes.crash(away, false);
+    private void restartFollower() {
+        SimulatedMember leader = nodes.servingLeader();
+        SimulatedMember follower = nodes.members.get((leader.slot + 1) % nodes.members.size());
+        nodes.crash(follower, false);
         long missed = clients.storedBytes;
         for (int i = 0; i < 3_000; i++) {
             SimulatedMember at = nodes.members.get((leader.slot + 2 * random.nextInt(2)) % nodes.members.size());
             clients.send(at, "passing", random.nextInt(2_000));
             clients.take(at, "passing", 2);
-            pass(STEP_MILLIS);
+            advance(STEP_MILLIS);
         }
         finish();
         missed = clients.storedBytes - missed;
         long before = nodes.network.sentBytes();
-        nodes.start(away);
-        passes(10_000, STEP_MILLIS);
+        nodes.start(follower);
+        advanceInSteps(10_000, STEP_MILLIS);
         long sent = nodes.network.sentBytes() - before;
         long due = 2 * missed + (2 << 20);
         if (sent > due) {
-            nodes.wrong("resources: " + away.name + " missed " + missed + " bytes and was sent " + sent + ", at most "
-                    + due + " are allowed");
+            nodes.reportViolation("resources: " + follower.name + " missed " + missed + " bytes and was sent " + sent
+                    + ", at most " + due + " are allowed");
         }
     }
 
     private void call() {
-        if (scene.kind == Kind.NOTES) {
+        if (parameters.kind == Kind.NOTES) {
             clients.send(any(), "notes", random.nextInt(20));
         }
-        int dice = random.nextInt(1_000);
+        int roll = random.nextInt(1_000);
         String queue = queue();
-        if (dice < 2) {
+        if (roll < 2) {
             clients.submit(any(), new Command.DeleteQueue(queue));
-        } else if (dice < 6) {
+        } else if (roll < 6) {
             clients.submit(any(), new Command.Purge(queue));
-        } else if (dice < 10) {
+        } else if (roll < 10) {
             clients.submit(any(), new Command.Configure(queue, 0, 0));
-        } else if (dice < 100) {
+        } else if (roll < 100) {
             clients.send(
                     any(),
                     queue,
@@ -224,44 +228,44 @@ final class LoadSchedule {
         } else {
             clients.send(any(), queue, size());
         }
-        if (random.nextDouble() < scene.taken) {
+        if (random.nextDouble() < parameters.takeRatio) {
             clients.take(any(), queue, 1 + random.nextInt(3));
         }
     }
 
     private void finish() {
-        for (int i = 0; i < PATIENCE_MILLIS / 10 && clients.waiting() > 0; i++) {
-            pass(10);
+        for (int i = 0; i < TIMEOUT_MILLIS / 10 && clients.waiting() > 0; i++) {
+            advance(10);
         }
         if (clients.waiting() + clients.failed > 0) {
-            nodes.wrong("not stored: " + clients.failed + " calls failed and " + clients.waiting()
+            nodes.reportViolation("not stored: " + clients.failed + " calls failed and " + clients.waiting()
                     + " have no response, although the links can carry them; first failure: " + clients.firstFailure);
         }
         long sent = nodes.network.sentBytes();
         // The oldest batch is resent after a long wait for a response, which happens once for a batch that takes
         // seconds.
-        long again = scene.kind == Kind.LARGE_BATCH ? 16 << 20 : 1 << 20;
-        long due = BYTES_PER_STORED * clients.offeredBytes + 1_000L * clients.answered + again;
+        long resendAllowance = parameters.kind == Kind.LARGE_BATCH ? 16 << 20 : 1 << 20;
+        long due = BYTES_PER_STORED * clients.offeredBytes + 1_000L * clients.succeeded + resendAllowance;
         if (sent > due) {
-            nodes.wrong("resources: members sent " + sent + " bytes for calls with " + clients.offeredBytes
+            nodes.reportViolation("resources: members sent " + sent + " bytes for calls with " + clients.offeredBytes
                     + ", at most " + due + " are allowed");
         }
         requireNoElection();
     }
 
     private void requireNoElection() {
-        SimulatedMember leader = nodes.serving();
+        SimulatedMember leader = nodes.servingLeader();
         if (leader == null || leader.core.consensus.term() != term) {
-            nodes.wrong("election: all members are up and responding, but term " + term + " ended; now there "
+            nodes.reportViolation("election: all members are up and responding, but term " + term + " ended; now there "
                     + (leader == null ? "is no leader" : "is term " + leader.core.consensus.term()));
         }
     }
 
     private void drain() {
-        SimulatedMember leader = nodes.serving();
+        SimulatedMember leader = nodes.servingLeader();
         for (int round = 0; leader != null && round < 2_000; round++) {
             List<String> waiting = new ArrayList<>();
-            for (QueueFigures q : leader.core.stored.all()) {
+            for (ReplicatedQueueStats q : leader.core.stateWatcher.all()) {
                 if (q.depth() > 0) {
                     waiting.add(q.name());
                 }
@@ -271,25 +275,25 @@ final class LoadSchedule {
             }
             waiting.forEach(queue -> clients.take(any(), queue, 200));
             for (int i = 0; i < 3_000 && clients.waiting() > 0; i++) {
-                pass(10);
+                advance(10);
             }
         }
-        nodes.wrong(NodeSchedule.STUCK + "the queues cannot be emptied");
+        nodes.reportViolation(NodeSchedule.STUCK + "the queues cannot be emptied");
     }
 
     /** Idles long enough for space to be reclaimed, then checks the resource bounds. */
-    private void rest(String when) {
-        passes(30_000, 50);
+    private void checkIdle(String when) {
+        advanceInSteps(30_000, 50);
         long[] written =
                 nodes.members.stream().mapToLong(m -> m.disk.operations()).toArray();
-        passes(20_000, 50);
+        advanceInSteps(20_000, 50);
         for (SimulatedMember m : nodes.members) {
-            for (String excess : LoadFigures.of(m).excesses(scene.kind == Kind.LARGE_BATCH ? 16 << 20 : 0)) {
-                nodes.wrong(excess + " (" + when + ")");
+            for (String excess : ResourceUsage.of(m).excesses(parameters.kind == Kind.LARGE_BATCH ? 16 << 20 : 0)) {
+                nodes.reportViolation(excess + " (" + when + ")");
             }
             long operations = m.disk.operations() - written[m.slot];
             if (operations > 20) {
-                nodes.wrong(String.format(
+                nodes.reportViolation(String.format(
                         Locale.ROOT,
                         "resources: %s is idle and changed its disk %d times in 20 s (%s)",
                         m.name,
@@ -300,15 +304,15 @@ final class LoadSchedule {
         requireNoElection();
     }
 
-    private void passes(int millis, int step) {
-        for (int i = 0; i < millis / step && nodes.verdicts.isEmpty(); i++) {
-            pass(step);
+    private void advanceInSteps(int millis, int step) {
+        for (int i = 0; i < millis / step && nodes.violations.isEmpty(); i++) {
+            advance(step);
         }
     }
 
-    private void pass(int millis) {
+    private void advance(int millis) {
         nodes.advance(millis);
-        delivery.all();
-        clients.settle();
+        delivery.deliverAll();
+        clients.processResults();
     }
 }

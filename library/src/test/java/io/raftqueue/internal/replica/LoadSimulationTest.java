@@ -20,25 +20,25 @@ class LoadSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatCanBeCarriedIsStoredAndLittleIsLeftBehind(Kind kind) {
-        try (var silent = new SilentProduct()) {
+    void sustainableLoadIsStoredAndResourcesAreReclaimed(Kind kind) {
+        try (var silent = new SuppressedLogging()) {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + SCHEDULES; seed++) {
                 LoadSchedule schedule = new LoadSchedule(seed, kind);
-                List<String> wrong = schedule.run();
-                assertThat(wrong).as(() -> told(schedule)).isEmpty();
+                List<String> violations = schedule.run();
+                assertThat(violations).as(() -> describe(schedule)).isEmpty();
             }
         }
     }
 
-    private static String told(LoadSchedule s) {
+    private static String describe(LoadSchedule s) {
         return String.format(
                 Locale.ROOT,
                 "seed %d: %s, %d calls completed, %.1f MB offered, %.1f MB sent by members, who hold %s",
                 s.seed,
-                s.scene,
-                s.clients.answered,
+                s.parameters,
+                s.clients.succeeded,
                 s.clients.offeredBytes / 1e6,
                 s.nodes.network.sentBytes() / 1e6,
-                s.nodes.members.stream().map(LoadFigures::of).toList());
+                s.nodes.members.stream().map(ResourceUsage::of).toList());
     }
 }

@@ -13,8 +13,8 @@ public final class LoggedLines implements AutoCloseable {
     private final Logger logger;
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
 
-    public LoggedLines(Class<?> of) {
-        this(of.getName());
+    public LoggedLines(Class<?> loggerClass) {
+        this(loggerClass.getName());
     }
 
     /** Captures the logger with this name. */
@@ -27,24 +27,24 @@ public final class LoggedLines implements AutoCloseable {
     }
 
     /** Returns the lines logged since the last call, each prefixed with its level. */
-    public List<String> told() {
-        List<ILoggingEvent> told;
+    public List<String> drain() {
+        List<ILoggingEvent> events;
         synchronized (lines) { // the appender uses the same lock, and other threads may be logging
-            told = List.copyOf(lines.list);
+            events = List.copyOf(lines.list);
             lines.list.clear();
         }
-        return told.stream()
+        return events.stream()
                 .map(line -> line.getLevel() + " " + line.getFormattedMessage())
                 .toList();
     }
 
     /** Returns the exceptions of the lines that {@link #drain} has not returned yet. */
     public List<Throwable> causes() {
-        List<ILoggingEvent> now;
+        List<ILoggingEvent> events;
         synchronized (lines) {
-            now = List.copyOf(lines.list);
+            events = List.copyOf(lines.list);
         }
-        return now.stream()
+        return events.stream()
                 .filter(line -> line.getThrowableProxy() != null)
                 .map(line -> ((ThrowableProxy) line.getThrowableProxy()).getThrowable())
                 .toList();

@@ -12,7 +12,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 final class MembershipAssertions {
     private MembershipAssertions() {}
 
-    static void assertRefused(Reason reason, String text, ThrowingCallable request) {
+    static void assertRejected(Reason reason, String text, ThrowingCallable request) {
         assertThatThrownBy(request).cause().isInstanceOfSatisfying(MembershipException.class, e -> {
             assertThat(e.reason()).isEqualTo(reason);
             assertThat(e).hasMessageContaining(text);

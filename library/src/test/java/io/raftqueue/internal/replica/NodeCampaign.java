@@ -19,20 +19,20 @@ import org.slf4j.LoggerFactory;
 
 /** Runs whole-node schedules with consecutive seeds, stops at the first failure, and reports the coverage. */
 final class NodeCampaign {
-    private static final long TELL_NANOS = 30_000_000_000L;
+    private static final long PROGRESS_INTERVAL_NANOS = 30_000_000_000L;
     private static final OperatingSystemMXBean PROCESS =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
     /**
      * The number of completed schedules at an instant, with the elapsed time and the process CPU time (including JIT).
      */
-    private record Mark(int schedules, long nanos, long cpu) {
-        static Mark now(int schedules) {
-            return new Mark(schedules, System.nanoTime(), PROCESS.getProcessCpuTime());
+    private record ProgressSample(int schedules, long nanos, long cpu) {
+        static ProgressSample now(int schedules) {
+            return new ProgressSample(schedules, System.nanoTime(), PROCESS.getProcessCpuTime());
         }
 
         /** Formats the schedules per second, and per CPU second, since an earlier sample. */
-        String rates(Mark since) {
+        String rates(ProgressSample since) {
             int done = schedules - since.schedules;
             return String.format(
                     Locale.ROOT,
@@ -45,53 +45,56 @@ final class NodeCampaign {
     int schedules;
     NodeSchedule.Outcome failure;
     private final long firstSeed;
-    private final int most;
-    private final Map<Happening, Integer> happened = new EnumMap<>(Happening.class);
+    private final int maxSchedules;
+    private final Map<CoverageEvent, Integer> coverage = new EnumMap<>(CoverageEvent.class);
     private long next;
     private long steps;
-    private long answered;
+    private long completedCalls;
     private long stops;
     /** An order-independent hash of all outcomes. Two builds with the same fingerprint produce the same histories. */
     private long fingerprint;
 
-    private final Mark began = Mark.now(0);
+    private final ProgressSample start = ProgressSample.now(0);
     /** In a long enough campaign, the JIT has warmed up by this point. */
-    private Mark halfway = began;
+    private ProgressSample halfway = start;
 
-    private Mark end = began;
-    private Mark told = began;
+    private ProgressSample end = start;
+    private ProgressSample lastReport = start;
     /** Whether to print progress periodically. */
-    private boolean tells;
+    private boolean printsProgress;
 
-    private NodeCampaign(long firstSeed, int most) {
+    private NodeCampaign(long firstSeed, int maxSchedules) {
         this.firstSeed = firstSeed;
-        this.most = most;
+        this.maxSchedules = maxSchedules;
         this.next = firstSeed;
     }
 
     /** Runs the unmodified code, where any violation is a failure. */
     static NodeCampaign run(long firstSeed, int schedules, int voters, int threads) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
-        c.tells = true;
-        c.run(threads, o -> !o.verdicts().isEmpty(), seed -> new NodeSchedule(seed, voters));
+        c.printsProgress = true;
+        c.run(threads, o -> !o.violations().isEmpty(), seed -> new NodeSchedule(seed, voters));
         return c;
     }
 
     static NodeCampaign run(
-            long firstSeed, int schedules, Predicate<NodeSchedule.Outcome> bad, LongFunction<NodeSchedule> schedule) {
+            long firstSeed,
+            int schedules,
+            Predicate<NodeSchedule.Outcome> isFailure,
+            LongFunction<NodeSchedule> schedule) {
         NodeCampaign c = new NodeCampaign(firstSeed, schedules);
-        c.run(1, bad, schedule);
+        c.run(1, isFailure, schedule);
         return c;
     }
 
-    private void run(int threads, Predicate<NodeSchedule.Outcome> bad, LongFunction<NodeSchedule> schedule) {
+    private void run(int threads, Predicate<NodeSchedule.Outcome> isFailure, LongFunction<NodeSchedule> schedule) {
         Logger product = (Logger) LoggerFactory.getLogger("io.raftqueue");
         Level before = product.getLevel();
         product.setLevel(Level.OFF); // the logs of members under fault injection are noise
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             for (Future<?> worker : IntStream.range(0, threads)
-                    .mapToObj(i -> pool.submit(() -> work(bad, schedule)))
+                    .mapToObj(i -> pool.submit(() -> work(isFailure, schedule)))
                     .toList()) {
                 worker.get();
             }
@@ -101,49 +104,50 @@ final class NodeCampaign {
             pool.shutdownNow();
             product.setLevel(before);
         }
-        end = Mark.now(schedules);
+        end = ProgressSample.now(schedules);
     }
 
-    private void work(Predicate<NodeSchedule.Outcome> bad, LongFunction<NodeSchedule> schedule) {
+    private void work(Predicate<NodeSchedule.Outcome> isFailure, LongFunction<NodeSchedule> schedule) {
         for (long seed = nextSeed(); seed >= 0; seed = nextSeed()) {
             NodeSchedule.Outcome o = schedule.apply(seed).run();
-            add(o, bad.test(o));
+            add(o, isFailure.test(o));
         }
     }
 
     private synchronized long nextSeed() {
-        return failure != null || next >= firstSeed + most ? -1 : next++;
+        return failure != null || next >= firstSeed + maxSchedules ? -1 : next++;
     }
 
-    private synchronized void add(NodeSchedule.Outcome o, boolean bad) {
+    private synchronized void add(NodeSchedule.Outcome o, boolean isFailure) {
         schedules++;
         steps += o.steps();
-        answered += o.answered();
+        completedCalls += o.completedCalls();
         stops += o.stops().isEmpty() ? 0 : 1;
-        fingerprint += NodeRandom.mix(o.seed() ^ NodeRandom.mix(o.fingerprint() + 31 * o.answered() + 961 * o.steps()));
-        o.happened().forEach(h -> happened.merge(h, 1, Integer::sum));
-        if (bad && (failure == null || o.seed() < failure.seed())) {
+        fingerprint +=
+                NodeRandom.mix(o.seed() ^ NodeRandom.mix(o.fingerprint() + 31 * o.completedCalls() + 961 * o.steps()));
+        o.coverage().forEach(h -> coverage.merge(h, 1, Integer::sum));
+        if (isFailure && (failure == null || o.seed() < failure.seed())) {
             failure = o;
         }
-        if (schedules == most / 2) {
-            halfway = Mark.now(schedules);
+        if (schedules == maxSchedules / 2) {
+            halfway = ProgressSample.now(schedules);
         }
-        if (tells && System.nanoTime() - told.nanos() >= TELL_NANOS) {
-            Mark now = Mark.now(schedules);
+        if (printsProgress && System.nanoTime() - lastReport.nanos() >= PROGRESS_INTERVAL_NANOS) {
+            ProgressSample now = ProgressSample.now(schedules);
             System.out.printf(
                     Locale.ROOT,
                     "  %d of %d schedules, %s lately, up to seed %d, violations: %d%n",
                     schedules,
-                    most,
-                    now.rates(told),
+                    maxSchedules,
+                    now.rates(lastReport),
                     next - 1,
                     failure == null ? 0 : 1);
-            told = now;
+            lastReport = now;
         }
     }
 
-    int reached(Happening h) {
-        return happened.getOrDefault(h, 0);
+    int reached(CoverageEvent h) {
+        return coverage.getOrDefault(h, 0);
     }
 
     /** Returns the number of schedules in which a member stopped itself after detecting a problem. */
@@ -153,7 +157,7 @@ final class NodeCampaign {
 
     String summary() {
         StringBuilder reached = new StringBuilder();
-        for (Happening h : Happening.values()) {
+        for (CoverageEvent h : CoverageEvent.values()) {
             reached.append(String.format(
                     Locale.ROOT,
                     "%s%s %.0f %%",
@@ -167,23 +171,23 @@ final class NodeCampaign {
                         + "and %d completed calls each; reached by: %s; fingerprint %016x; violations: %s",
                 schedules,
                 firstSeed,
-                end.rates(began),
+                end.rates(start),
                 end.rates(halfway),
                 steps / schedules,
-                answered / schedules,
+                completedCalls / schedules,
                 reached,
                 fingerprint,
-                failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.verdicts());
+                failure == null ? "0" : "1, seed " + failure.seed() + " " + failure.violations());
     }
 
     /** Shrinks the failing schedule and returns its trace. */
     static String explain(NodeSchedule.Outcome failure, LongFunction<NodeSchedule> schedule) {
-        BitSet leftOut = NodeShrinker.shrink(
+        BitSet skippedSteps = NodeShrinker.shrink(
                 without -> without(schedule, failure.seed(), without),
-                failure.verdicts().get(0));
-        NodeSchedule shortest = without(schedule, failure.seed(), leftOut);
-        int left = NodeSchedule.STEPS - leftOut.cardinality();
-        return "seed " + failure.seed() + ": " + failure.verdicts() + "\nshrunk to " + left + " of "
+                failure.violations().get(0));
+        NodeSchedule shortest = without(schedule, failure.seed(), skippedSteps);
+        int left = NodeSchedule.STEPS - skippedSteps.cardinality();
+        return "seed " + failure.seed() + ": " + failure.violations() + "\nshrunk to " + left + " of "
                 + NodeSchedule.STEPS + " steps:\n" + trace(shortest);
     }
 
@@ -191,12 +195,12 @@ final class NodeCampaign {
     static String trace(NodeSchedule schedule) {
         schedule.nodes.tracing = true;
         NodeSchedule.Outcome o = schedule.run();
-        return String.join("\n", schedule.nodes.trace) + "\n" + o.verdicts();
+        return String.join("\n", schedule.nodes.trace) + "\n" + o.violations();
     }
 
-    private static NodeSchedule without(LongFunction<NodeSchedule> schedule, long seed, BitSet leftOut) {
+    private static NodeSchedule without(LongFunction<NodeSchedule> schedule, long seed, BitSet skippedSteps) {
         NodeSchedule s = schedule.apply(seed);
-        s.leftOut.or(leftOut);
+        s.skippedSteps.or(skippedSteps);
         return s;
     }
 

@@ -5,7 +5,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.call.ClientSession;
 import io.raftqueue.simulation.FifoChecker;
@@ -24,23 +24,23 @@ import java.util.concurrent.CompletionException;
 final class NodeClients {
     static final List<String> QUEUES = List.of("default", "mails");
     /** A taken message, as reported to the checkers. */
-    record Out(int queue, long value, long called, long returned) {}
+    record TakenMessage(int queue, long value, long called, long returned) {}
 
     /** A timeout in milliseconds that outlasts any schedule, so that the caller learns the outcome. */
-    private static final long PATIENT = 120_000;
+    private static final long LONG_TIMEOUT_MILLIS = 120_000;
 
     final List<SimulatedCall> calls = new ArrayList<>();
-    int answered;
+    int completed;
     private final SimulatedNodes nodes;
     private final List<FifoChecker> histories = List.of(new FifoChecker(), new FifoChecker());
-    private final List<Out> outs = new ArrayList<>();
+    private final List<TakenMessage> takenMessages = new ArrayList<>();
     private final List<SimulatedCall> sends = new ArrayList<>();
     private final List<SimulatedCall> unknownTakes = new ArrayList<>();
-    private final List<SimulatedCall> toldNotApplied = new ArrayList<>();
-    private final Set<CommittedHistory.Taken> answeredTakes = new HashSet<>();
+    private final List<SimulatedCall> reportedNotApplied = new ArrayList<>();
+    private final Set<CommittedHistory.Taken> completedTakes = new HashSet<>();
     private long order;
     /** The highest index whose caller has received a result. Every later read must observe it. */
-    private long answeredIndex;
+    private long acknowledgedIndex;
 
     private long nextValue = 1;
 
@@ -49,18 +49,18 @@ final class NodeClients {
     }
 
     /** Marks the outcome of all calls on the member as unknown. */
-    void unanswered(SimulatedMember m) {
-        settle();
+    void abandonCalls(SimulatedMember m) {
+        processResults();
         for (SimulatedCall c : List.copyOf(calls)) {
             if (c.at() == m) {
-                unknown(c);
+                markUnknown(c);
             }
         }
     }
 
     void send(int client, SimulatedMember at) {
         boolean large = nodes.random.nextInt(8) == 0;
-        send(client, at, nodes.random.nextInt(4) / 3, large ? 700 + nodes.random.nextInt(1000) : 8, patience());
+        send(client, at, nodes.random.nextInt(4) / 3, large ? 700 + nodes.random.nextInt(1000) : 8, randomTimeout());
     }
 
     /**
@@ -74,25 +74,25 @@ final class NodeClients {
     }
 
     void take(int client, SimulatedMember at) {
-        take(client, at, nodes.random.nextInt(4) / 3, patience());
+        take(client, at, nodes.random.nextInt(4) / 3, randomTimeout());
     }
 
     /** Takes a message with a timeout that never expires. */
-    void takePatiently(int client, SimulatedMember at, int queue) {
-        take(client, at, queue, PATIENT);
+    void takeWithoutTimeout(int client, SimulatedMember at, int queue) {
+        take(client, at, queue, LONG_TIMEOUT_MILLIS);
     }
 
     private void take(int client, SimulatedMember at, int queue, long millis) {
         submit(client, at, queue, -1, new Command.Take(QUEUES.get(queue), 1), millis);
     }
 
-    private long patience() {
-        return nodes.random.nextInt(6) == 0 ? 50 + nodes.random.nextInt(3000) : PATIENT;
+    private long randomTimeout() {
+        return nodes.random.nextInt(6) == 0 ? 50 + nodes.random.nextInt(3000) : LONG_TIMEOUT_MILLIS;
     }
 
     private void submit(int client, SimulatedMember at, int queue, long value, Command command, long millis) {
         CompletableFuture<Result> result = new CompletableFuture<>();
-        int start = ClientSession.life(at.core.session.epoch());
+        int start = ClientSession.nonce(at.core.session.epoch());
         SimulatedCall call = new SimulatedCall(client, at, at.incarnation(), start, queue, value, ++order, result);
         calls.add(call);
         if (!call.take()) {
@@ -108,7 +108,7 @@ final class NodeClients {
             SimulatedCall c = calls.get(nodes.random.nextInt(calls.size()));
             nodes.log(() -> c + " is cancelled");
             if (c.result().cancel(false)) {
-                nodes.happened.add(Happening.CANCELLED);
+                nodes.coverage.add(CoverageEvent.CANCELLED);
             }
         }
     }
@@ -116,19 +116,19 @@ final class NodeClients {
     void read(SimulatedMember at) {
         CompletableFuture<Void> barrier = new CompletableFuture<>();
         long called = ++order;
-        long due = answeredIndex;
+        long minIndex = acknowledgedIndex;
         int queue = nodes.random.nextInt(4) / 3;
         nodes.log(() -> "a client reads at " + at.name);
-        at.read(barrier, PATIENT * SimulatedNodes.MILLI);
+        at.read(barrier, LONG_TIMEOUT_MILLIS * SimulatedNodes.MILLI);
         var unused = barrier.whenComplete((done, failure) -> {
             if (failure == null && at.up) {
                 long seen = at.core.state().appliedIndex();
-                if (seen < due) {
-                    nodes.wrong("stale read: " + at.name + " served it at entry " + seen + ", but entry " + due
-                            + " was acknowledged before it started");
+                if (seen < minIndex) {
+                    nodes.reportViolation("stale read: " + at.name + " served it at entry " + seen + ", but entry "
+                            + minIndex + " was acknowledged before it started");
                 }
-                QueueFigures figures = at.core.stored.of(QUEUES.get(queue));
-                if (figures == null || figures.depth() == 0) {
+                ReplicatedQueueStats stats = at.core.stateWatcher.of(QUEUES.get(queue));
+                if (stats == null || stats.depth() == 0) {
                     histories.get(queue).foundEmpty(called, ++order);
                 }
             }
@@ -136,7 +136,7 @@ final class NodeClients {
     }
 
     /** Processes the calls that have completed. */
-    void settle() {
+    void processResults() {
         for (int i = 0; i < calls.size(); ) {
             SimulatedCall c = calls.get(i);
             if (!c.result().isDone()) {
@@ -145,35 +145,35 @@ final class NodeClients {
             }
             calls.remove(i);
             try {
-                answered(c, c.result().join());
+                onResult(c, c.result().join());
             } catch (CompletionException e) {
-                failed(c, e.getCause());
+                onFailure(c, e.getCause());
             } catch (CancellationException e) {
-                failed(c, e);
+                onFailure(c, e);
             }
         }
     }
 
-    private void answered(SimulatedCall c, Result result) {
-        answered++;
+    private void onResult(SimulatedCall c, Result result) {
+        completed++;
         FifoChecker history = histories.get(c.queue());
         nodes.log(() -> c + " returns " + result);
         if (result instanceof Result.Sent) {
-            answeredIndex = Math.max(answeredIndex, nodes.committed.indexOfSend(c.value()));
+            acknowledgedIndex = Math.max(acknowledgedIndex, nodes.committed.indexOfSend(c.value()));
             history.sent(c.value(), c.called(), ++order);
         } else if (c.take() && found(result) == 0) {
             history.foundEmpty(c.called(), ++order);
         } else if (result instanceof Result.Taken && c.at().isOff()) {
-            unknown(c); // the power or the disk failed before the body was read
+            markUnknown(c); // the power or the disk failed before the body was read
         } else if (result instanceof Result.Taken t && c.at().installedAt == nodes.now && isGone(c, t)) {
-            unknown(c); // a snapshot replaced the log before the body was read, which is reported to the caller
+            markUnknown(c); // a snapshot replaced the log before the body was read, which is reported to the caller
         } else if (result instanceof Result.Taken t) {
             CommittedHistory.Taken taken = new CommittedHistory.Taken(c.queue(), t.firstId());
-            answeredTakes.add(taken);
-            answeredIndex = Math.max(answeredIndex, nodes.committed.indexOfTake(taken));
-            outs.add(new Out(c.queue(), body(c, t), c.called(), ++order));
+            completedTakes.add(taken);
+            acknowledgedIndex = Math.max(acknowledgedIndex, nodes.committed.indexOfTake(taken));
+            takenMessages.add(new TakenMessage(c.queue(), body(c, t), c.called(), ++order));
         } else {
-            nodes.wrong("answer: " + result + " to " + c);
+            nodes.reportViolation("answer: " + result + " to " + c);
         }
     }
 
@@ -192,33 +192,34 @@ final class NodeClients {
         byte[] stored = c.at().core.log.body(t.bodyQueue(), t.firstBody());
         Long value = nodes.committed.valueOf(c.queue(), t.firstId());
         if (stored == null) {
-            nodes.wrong("body: message " + t.firstId() + " was taken at " + c.at().name + ", and its body is gone");
+            nodes.reportViolation(
+                    "body: message " + t.firstId() + " was taken at " + c.at().name + ", and its body is gone");
             return value == null ? -c.called() : value;
         }
         long found = ByteBuffer.wrap(MessageCodec.decode(stored).payload()).getLong();
         if (value != null && found != value) {
-            nodes.wrong("body: message " + t.firstId() + " is " + value + ", but its body at " + c.at().name + " is "
-                    + found);
+            nodes.reportViolation("body: message " + t.firstId() + " is " + value + ", but its body at " + c.at().name
+                    + " is " + found);
         }
         return found;
     }
 
-    private void failed(SimulatedCall c, Throwable why) {
-        nodes.log(() -> c + " fails: " + why);
-        if (why instanceof NoLeaderException || why instanceof OverloadedException) {
-            nodes.happened.add(Happening.EXPIRED);
-            toldNotApplied.add(c);
+    private void onFailure(SimulatedCall c, Throwable cause) {
+        nodes.log(() -> c + " fails: " + cause);
+        if (cause instanceof NoLeaderException || cause instanceof OverloadedException) {
+            nodes.coverage.add(CoverageEvent.EXPIRED);
+            reportedNotApplied.add(c);
         } else {
-            unknown(c);
+            markUnknown(c);
         }
     }
 
     /** Abandons the calls on removed members, which never respond. */
-    void giveUpCallsElsewhere(List<SimulatedMember> askable) {
-        List.copyOf(calls).stream().filter(c -> !askable.contains(c.at())).forEach(this::unknown);
+    void abandonCallsOutside(List<SimulatedMember> activeMembers) {
+        List.copyOf(calls).stream().filter(c -> !activeMembers.contains(c.at())).forEach(this::markUnknown);
     }
 
-    private void unknown(SimulatedCall c) {
+    private void markUnknown(SimulatedCall c) {
         calls.remove(c);
         if (c.take()) {
             unknownTakes.add(c);
@@ -228,18 +229,18 @@ final class NodeClients {
     }
 
     /** Runs the checks that need the complete history. */
-    void judge() {
+    void verify() {
         resolveUnknownTakes();
         checkOrderOfEachCaller();
-        for (SimulatedCall c : toldNotApplied) {
+        for (SimulatedCall c : reportedNotApplied) {
             if (!c.take() && nodes.committed.idOf(c.value()) != null) {
-                nodes.wrong("not applied: reported to " + c + ", but it was");
+                nodes.reportViolation("not applied: reported to " + c + ", but it was");
             }
         }
-        for (Out out : nodes.planted.apply(outs)) {
+        for (TakenMessage out : nodes.historyMutation.apply(takenMessages)) {
             histories.get(out.queue()).taken(out.value(), out.called(), out.returned());
         }
-        histories.forEach(history -> history.verdicts().forEach(nodes::wrong));
+        histories.forEach(history -> history.violations().forEach(nodes::reportViolation));
     }
 
     /**
@@ -253,19 +254,21 @@ final class NodeClients {
                     .computeIfAbsent(c.node() + " " + c.start(), s -> new ArrayList<>())
                     .add(c);
         }
-        nodes.committed.eachSession((node, start, removed) -> {
-            List<SimulatedCall> asked = bySession.getOrDefault(node + " " + start, List.of());
-            long called = asked.stream().mapToLong(SimulatedCall::called).min().orElse(0);
-            List<CommittedHistory.Taken> unheard =
-                    removed.stream().filter(t -> !answeredTakes.contains(t)).toList();
-            if (unheard.size() > asked.size()) {
-                nodes.wrong("unrequested take: " + unheard.size() + " messages left through " + node + " at start "
-                        + start + " and nobody got them, but the outcome of only " + asked.size()
-                        + " takes is unknown");
+        nodes.committed.forEachSession((node, start, removed) -> {
+            List<SimulatedCall> requested = bySession.getOrDefault(node + " " + start, List.of());
+            long called =
+                    requested.stream().mapToLong(SimulatedCall::called).min().orElse(0);
+            List<CommittedHistory.Taken> unreported =
+                    removed.stream().filter(t -> !completedTakes.contains(t)).toList();
+            if (unreported.size() > requested.size()) {
+                nodes.reportViolation(
+                        "unrequested take: " + unreported.size() + " messages left through " + node + " at start "
+                                + start + " and nobody got them, but the outcome of only " + requested.size()
+                                + " takes is unknown");
             }
-            for (CommittedHistory.Taken t : unheard) {
+            for (CommittedHistory.Taken t : unreported) {
                 Long value = nodes.committed.valueOf(t.queue(), t.id());
-                outs.add(new Out(t.queue(), value == null ? -t.id() : value, called, Long.MAX_VALUE));
+                takenMessages.add(new TakenMessage(t.queue(), value == null ? -t.id() : value, called, Long.MAX_VALUE));
             }
         });
     }
@@ -279,8 +282,8 @@ final class NodeClients {
                 Long before =
                         newest.put(c.client() + " " + c.queue() + " at start " + c.start() + " of " + c.node(), id);
                 if (before != null && before > id) {
-                    nodes.wrong("order of one caller: " + c + " became message " + id + ", the call before became "
-                            + before);
+                    nodes.reportViolation("order of one caller: " + c + " became message " + id
+                            + ", the call before became " + before);
                 }
             }
         }

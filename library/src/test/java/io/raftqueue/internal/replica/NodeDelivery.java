@@ -8,13 +8,13 @@ import java.util.random.RandomGenerator;
 /** Delivers the messages of a {@link SimulatedNodes} cluster, with delays, reordering, duplication and loss. */
 final class NodeDelivery {
     /** The maximum number of messages that a member receives from one link per round. */
-    private static final int AT_ONCE = 8;
+    private static final int MAX_PER_ROUND = 8;
 
     private final SimulatedNodes nodes;
     private final RandomGenerator random;
-    private final List<Late> late = new ArrayList<>();
+    private final List<DelayedMessage> delayed = new ArrayList<>();
 
-    private record Late(int from, int to, PeerMessage.Envelope message) {}
+    private record DelayedMessage(int from, int to, PeerMessage.Envelope message) {}
 
     NodeDelivery(SimulatedNodes nodes, RandomGenerator random) {
         this.nodes = nodes;
@@ -22,12 +22,12 @@ final class NodeDelivery {
     }
 
     /** Delivers one message from a random link. */
-    void one() {
-        if (!late.isEmpty() && random.nextInt(40) == 0) {
-            Late old = late.remove(random.nextInt(late.size()));
+    void deliverOne() {
+        if (!delayed.isEmpty() && random.nextInt(40) == 0) {
+            DelayedMessage old = delayed.remove(random.nextInt(delayed.size()));
             if (!nodes.network.isCut(old.from(), old.to())) {
-                nodes.happened.add(Happening.LATE);
-                nodes.network.again(old.from(), old.to(), old.message());
+                nodes.coverage.add(CoverageEvent.LATE);
+                nodes.network.enqueueMessage(old.from(), old.to(), old.message());
             }
         }
         int n = nodes.members.size();
@@ -37,16 +37,16 @@ final class NodeDelivery {
             int to = (start + i) % n;
             SimulatedMember m = nodes.members.get(to);
             if (nodes.network.pending(from, to) && !m.paused) {
-                int luck = random.nextInt(100);
-                PeerMessage.Envelope message = nodes.network.poll(from, to, luck < 4);
-                if (luck >= 98) {
+                int roll = random.nextInt(100);
+                PeerMessage.Envelope message = nodes.network.poll(from, to, roll < 4);
+                if (roll >= 98) {
                     return; // lost
                 }
-                if (luck >= 94 && luck < 96) {
-                    late.add(new Late(from, to, message));
+                if (roll >= 94 && roll < 96) {
+                    delayed.add(new DelayedMessage(from, to, message));
                 }
-                if (luck >= 96) {
-                    nodes.network.again(from, to, message);
+                if (roll >= 96) {
+                    nodes.network.enqueueMessage(from, to, message);
                 }
                 receive(m, message, random.nextInt(5) > 0);
                 return;
@@ -66,25 +66,27 @@ final class NodeDelivery {
     }
 
     /** Delivers all in-flight messages in order, and the messages that they trigger, until the cluster is quiescent. */
-    void all() {
+    void deliverAll() {
         for (int round = 0; round < 400; round++) {
-            boolean moved = false;
+            boolean progressed = false;
             for (SimulatedMember m : List.copyOf(nodes.members)) {
-                for (int from = 0; from < nodes.members.size() && SimulatedNodes.runs(m); from++) {
-                    for (int i = 0; i < AT_ONCE && SimulatedNodes.runs(m) && nodes.network.pending(from, m.slot); i++) {
+                for (int from = 0; from < nodes.members.size() && SimulatedNodes.isRunning(m); from++) {
+                    for (int i = 0;
+                            i < MAX_PER_ROUND && SimulatedNodes.isRunning(m) && nodes.network.pending(from, m.slot);
+                            i++) {
                         receive(m, nodes.network.poll(from, m.slot, false), false);
-                        moved = true;
+                        progressed = true;
                     }
                 }
-                if (SimulatedNodes.runs(m) && (m.dirty || m.hasDiskWork() || !m.raftTasks.isEmpty())) {
-                    moved = true;
+                if (SimulatedNodes.isRunning(m) && (m.dirty || m.hasDiskWork() || !m.raftTasks.isEmpty())) {
+                    progressed = true;
                     nodes.run(m, () -> {
                         m.diskWork();
                         m.flush();
                     });
                 }
             }
-            if (!moved) {
+            if (!progressed) {
                 return;
             }
         }

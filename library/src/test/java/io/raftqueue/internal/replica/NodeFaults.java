@@ -13,7 +13,7 @@ final class NodeFaults {
     private final RandomGenerator random;
     private final NodeDelivery delivery;
     private boolean wiped;
-    private long removalAskedAt = -3_600_000 * SimulatedNodes.MILLI;
+    private long removalRequestedAt = -3_600_000 * SimulatedNodes.MILLI;
 
     NodeFaults(SimulatedNodes nodes, RandomGenerator random, NodeDelivery delivery) {
         this.nodes = nodes;
@@ -25,66 +25,66 @@ final class NodeFaults {
         return nodes.members.get(random.nextInt(nodes.members.size()));
     }
 
-    void happen(int dice) {
+    void inject(int roll) {
         SimulatedMember m = any();
-        if (dice < 16) {
+        if (roll < 16) {
             if (!m.up) {
                 nodes.start(m);
             } else if (random.nextInt(3) > 0) {
                 nodes.crash(m, random.nextBoolean());
-                linksBreak(m);
+                breakLinks(m);
             }
-        } else if (dice < 20) {
+        } else if (roll < 20) {
             if (m.up) {
                 int in = 1 + random.nextInt(30);
                 m.disk.faultIn(in, in % 3 == 0 ? Fault.IO_ERROR : in % 3 == 1 ? Fault.NO_MEMORY : Fault.POWER_CUT);
             }
-        } else if (dice < 30) {
+        } else if (roll < 30) {
             partition();
-        } else if (dice < 40) {
+        } else if (roll < 40) {
             nodes.network.heal();
-        } else if (dice < 60) {
-            if (SimulatedNodes.runs(m)) {
-                nodes.happened.add(Happening.SNAPSHOT);
+        } else if (roll < 60) {
+            if (SimulatedNodes.isRunning(m)) {
+                nodes.coverage.add(CoverageEvent.SNAPSHOT);
                 nodes.run(m, () -> m.core.snapshots.take());
                 m.dirty = true;
             }
-        } else if (dice < 66) {
-            if (SimulatedNodes.runs(m)) {
+        } else if (roll < 66) {
+            if (SimulatedNodes.isRunning(m)) {
                 m.diskTasks.add(m.core.log::reclaim);
             }
-        } else if (dice < 82) {
+        } else if (roll < 82) {
             membership();
-        } else if (dice < 90) {
+        } else if (roll < 90) {
             int kind = random.nextInt(6);
             if (kind == 0) {
-                dethrone();
+                isolateSuccessiveLeaders();
             } else if (kind == 1) {
-                powerCutInThinMajority();
+                powerCutInBareMajority();
             } else {
                 cutOffLeaderWithTail();
             }
-        } else if (dice < 94) {
+        } else if (roll < 94) {
             m.paused = !m.paused;
-            nodes.happened.add(Happening.FROZEN);
-        } else if (dice < 97) {
-            if (m.leads() && SimulatedNodes.runs(m)) {
-                nodes.happened.add(Happening.TRANSFER);
-                m.core.membership.reach().handOver(any -> true, m.now());
+            nodes.coverage.add(CoverageEvent.FROZEN);
+        } else if (roll < 97) {
+            if (m.leads() && SimulatedNodes.isRunning(m)) {
+                nodes.coverage.add(CoverageEvent.TRANSFER);
+                m.core.membership.reachability().transferLeadership(any -> true, m.now());
             }
         } else {
             boolean full = random.nextBoolean();
             m.disk.capacity(full ? 30_000 + random.nextInt(200_000) : Long.MAX_VALUE / 4);
             if (full) {
-                nodes.happened.add(Happening.DISK_FULL);
+                nodes.coverage.add(CoverageEvent.DISK_FULL);
             }
         }
     }
 
-    private void linksBreak(SimulatedMember gone) {
+    private void breakLinks(SimulatedMember gone) {
         for (SimulatedMember o : nodes.members) {
-            if (SimulatedNodes.runs(o) && random.nextBoolean()) {
-                nodes.happened.add(Happening.LINK_BROKE);
+            if (SimulatedNodes.isRunning(o) && random.nextBoolean()) {
+                nodes.coverage.add(CoverageEvent.LINK_BROKE);
                 nodes.run(o, () -> o.task(() -> o.core.peerLost(gone.incarnation())));
                 o.dirty = true;
             }
@@ -95,7 +95,7 @@ final class NodeFaults {
         SimulatedMember a = any();
         SimulatedMember b = any();
         boolean oneWay = random.nextInt(4) == 0;
-        nodes.happened.add(oneWay ? Happening.ONE_WAY : Happening.PARTITION);
+        nodes.coverage.add(oneWay ? CoverageEvent.ONE_WAY : CoverageEvent.PARTITION);
         for (SimulatedMember o : nodes.members) {
             if (o != a && (o != b || random.nextInt(3) == 0)) {
                 nodes.network.cut(a.slot, o.slot);
@@ -109,7 +109,7 @@ final class NodeFaults {
 
     private void cutOffLeaderWithTail() {
         for (SimulatedMember m : nodes.members) {
-            if (m.leads() && SimulatedNodes.runs(m)) {
+            if (m.leads() && SimulatedNodes.isRunning(m)) {
                 nodes.clients.send(0, m);
                 nodes.clients.take(0, m);
                 nodes.run(m, m::flush);
@@ -117,7 +117,7 @@ final class NodeFaults {
                     nodes.isolate(m);
                 } else if (m.up) {
                     nodes.crash(m, random.nextBoolean());
-                    linksBreak(m);
+                    breakLinks(m);
                 }
                 return;
             }
@@ -128,23 +128,23 @@ final class NodeFaults {
      * Isolates successive leaders with unreplicated entries and reconnects them later (Raft paper, figures 7 and 8), so
      * that the logs diverge over many terms and old entries reappear.
      */
-    private void dethrone() {
-        nodes.happened.add(Happening.DETHRONED);
+    private void isolateSuccessiveLeaders() {
+        nodes.coverage.add(CoverageEvent.DETHRONED);
         SimulatedMember deposed = null;
         for (int round = 2 + random.nextInt(3); round > 0; round--) {
             SimulatedMember leader = null;
             for (int i = 0; i < 12 && leader == null; i++) {
                 nodes.advance(100 + random.nextInt(300));
-                delivery.all();
-                nodes.settle(); // callers read taken bodies immediately, not seconds later
-                leader = nodes.serving();
+                delivery.deliverAll();
+                nodes.processResults(); // callers read taken bodies immediately, not seconds later
+                leader = nodes.servingLeader();
             }
             if (leader == null) {
                 return;
             }
             SimulatedMember m = leader;
-            if (deposed != null && SimulatedNodes.runs(deposed) && random.nextBoolean()) {
-                askBoth(deposed, m);
+            if (deposed != null && SimulatedNodes.isRunning(deposed) && random.nextBoolean()) {
+                attemptStaleRead(deposed, m);
             }
             deposed = m;
             for (int i = 1 + random.nextInt(3); i > 0 && m.up; i--) {
@@ -152,7 +152,7 @@ final class NodeFaults {
                 nodes.run(m, m::flush);
             }
             for (int i = random.nextInt(4); i > 0; i--) {
-                delivery.one();
+                delivery.deliverOne();
             }
             nodes.network.heal();
             if (m.up) {
@@ -165,12 +165,12 @@ final class NodeFaults {
     }
 
     /** Writes to the new leader, then reads from a deposed leader that still believes that it leads. */
-    private void askBoth(SimulatedMember deposed, SimulatedMember leader) {
+    private void attemptStaleRead(SimulatedMember deposed, SimulatedMember leader) {
         nodes.clients.send(0, leader, 0, 8, 120_000);
         nodes.run(leader, leader::flush);
-        delivery.all();
-        nodes.settle();
-        if (SimulatedNodes.runs(deposed)) {
+        delivery.deliverAll();
+        nodes.processResults();
+        if (SimulatedNodes.isRunning(deposed)) {
             nodes.clients.read(deposed);
             nodes.run(deposed, deposed::flush);
         }
@@ -180,18 +180,18 @@ final class NodeFaults {
      * Leaves a bare majority connected and cuts the power of one of its members during a write. The others then
      * continue without it.
      */
-    private void powerCutInThinMajority() {
-        SimulatedMember leader = nodes.serving();
+    private void powerCutInBareMajority() {
+        SimulatedMember leader = nodes.servingLeader();
         Configuration c = leader == null ? null : leader.core.consensus.configuration();
         if (leader == null || c == null) {
             return;
         }
-        nodes.happened.add(Happening.THIN_MAJORITY);
+        nodes.coverage.add(CoverageEvent.THIN_MAJORITY);
         nodes.network.heal();
         int others = c.majority() - 1;
         SimulatedMember victim = null;
         for (SimulatedMember m : nodes.members) {
-            if (m != leader && SimulatedNodes.runs(m) && c.isVoter(m.incarnation()) && others > 0) {
+            if (m != leader && SimulatedNodes.isRunning(m) && c.isVoter(m.incarnation()) && others > 0) {
                 others--;
                 victim = victim == null || random.nextBoolean() ? m : victim;
             } else if (m != leader) {
@@ -204,8 +204,8 @@ final class NodeFaults {
         victim.disk.faultIn(1 + random.nextInt(4), Fault.POWER_CUT);
         nodes.clients.send(0, leader, 0, 8, 120_000);
         nodes.run(leader, leader::flush);
-        delivery.all();
-        nodes.settle();
+        delivery.deliverAll();
+        nodes.processResults();
         nodes.network.heal();
         if (leader.up) {
             nodes.isolate(leader);
@@ -213,7 +213,7 @@ final class NodeFaults {
         if (!victim.up && random.nextInt(4) > 0) {
             nodes.start(victim);
         }
-        goOnForAWhile();
+        runBriefly();
     }
 
     private void membership() {
@@ -222,13 +222,13 @@ final class NodeFaults {
         }
         SimulatedMember m = any();
         SimulatedMember other = any();
-        if (!SimulatedNodes.runs(m) || m.core.membership.cluster().id() == null) {
+        if (!SimulatedNodes.isRunning(m) || m.core.membership.cluster().id() == null) {
             return;
         }
         if (nodes.members.size() < SimulatedNodes.SLOTS - 1 && random.nextInt(3) == 0) {
-            nodes.happened.add(Happening.JOINED);
+            nodes.coverage.add(CoverageEvent.JOINED);
             nodes.join();
-            goOnForAWhile();
+            runBriefly();
         } else if (mayRemove(other)) {
             nodes.run(
                     m,
@@ -242,10 +242,10 @@ final class NodeFaults {
                                     new CompletableFuture<>(),
                                     m.now() + 5_000_000_000L,
                                     m.now()));
-            removalAskedAt = nodes.now;
-            nodes.happened.add(Happening.REMOVAL);
+            removalRequestedAt = nodes.now;
+            nodes.coverage.add(CoverageEvent.REMOVAL);
             nodes.log(() -> m.name + " is asked to remove " + other.name);
-            goOnForAWhile();
+            runBriefly();
         } else {
             nodes.run(
                     m,
@@ -263,17 +263,17 @@ final class NodeFaults {
     }
 
     /** Runs a few rounds, so that the next fault hits in the middle of a membership change. */
-    private void goOnForAWhile() {
+    private void runBriefly() {
         int until = random.nextInt(8);
         for (int i = 0; i < until; i++) {
             nodes.advance(20 + random.nextInt(200));
-            delivery.all();
+            delivery.deliverAll();
         }
         if (random.nextInt(4) == 0) {
             for (int i = random.nextInt(12); i > 0; i--) {
-                delivery.one();
+                delivery.deliverOne();
             }
-            SimulatedMember leader = nodes.serving();
+            SimulatedMember leader = nodes.servingLeader();
             if (leader != null) {
                 nodes.isolate(leader);
             }
@@ -284,7 +284,7 @@ final class NodeFaults {
     private boolean mayRemove(SimulatedMember other) {
         for (SimulatedMember m : nodes.members) {
             Configuration c = m.up ? m.core.consensus.configuration() : null;
-            if (c != null && (c.voters().size() < 3 || !c.voters().stream().allMatch(this::here))) {
+            if (c != null && (c.voters().size() < 3 || !c.voters().stream().allMatch(this::isUp))) {
                 return false;
             }
             if (!m.up) {
@@ -294,14 +294,14 @@ final class NodeFaults {
         return other.up;
     }
 
-    private boolean here(Member member) {
+    private boolean isUp(Member member) {
         return nodes.members.stream().anyMatch(m -> m.up && m.incarnation().equals(member.incarnation()));
     }
 
     private boolean wipe() {
         SimulatedMember victim = any();
         Configuration c = victim.up ? victim.core.consensus.configuration() : null;
-        boolean removing = nodes.now - removalAskedAt < 10_000 * SimulatedNodes.MILLI;
+        boolean removing = nodes.now - removalRequestedAt < 10_000 * SimulatedNodes.MILLI;
         if (removing
                 || c == null
                 || !c.isVoter(victim.incarnation())
@@ -319,7 +319,7 @@ final class NodeFaults {
         }
         wiped = true;
         nodes.wipe(victim);
-        linksBreak(victim);
+        breakLinks(victim);
         nodes.start(victim);
         return true;
     }

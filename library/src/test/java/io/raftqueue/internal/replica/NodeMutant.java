@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param row the row in the tables of jgroups-raft.md, or the topic
  * @param consensusMutant the equivalent consensus-only mutant, whose scenarios also detect it, or null if there is none
  */
-record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<SimulatedNodes> change) {
+record NodeMutant(String name, String row, @Nullable Mutant consensusMutant, Consumer<SimulatedNodes> change) {
     static List<NodeMutant> all() {
         List<NodeMutant> all = new ArrayList<>();
         for (Mutant m : Mutant.values()) {
             if (m.isRule()) {
-                all.add(new NodeMutant(m.name(), m.row, m, nodes -> nodes.rulebook = m::consensus));
+                all.add(new NodeMutant(m.name(), m.row, m, nodes -> nodes.consensusFactory = m::consensus));
             }
         }
         all.add(new NodeMutant(
@@ -28,17 +28,17 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
         all.add(new NodeMutant("SESSIONS_OFF", "sessions", Mutant.SESSIONS_OFF, nodes -> nodes.sessions = false));
         all.add(new NodeMutant("KEEPS_THE_WHOLE_LOG", "resources", null, nodes -> {
             nodes.logOptions = nodes.logOptions.withRetainedBytes(Long.MAX_VALUE);
-            nodes.interferes = m -> m.core.log.keepFrom(0);
+            nodes.onTick = m -> m.core.log.retainFrom(0);
         }));
         all.add(new NodeMutant(
                 "CALLERS_KEEP_WHAT_THEY_PUT_BACK",
                 "the checker",
                 null,
-                nodes -> nodes.others.keepsWhatItPutsBack = true));
-        all.add(lie("LAST_IN_FIRST_OUT", Mutant.LAST_IN_FIRST_OUT, NodeMutant::backwards));
-        all.add(lie("ONE_LOST", null, outs -> outs.remove(outs.size() / 2)));
-        all.add(lie("ONE_DOUBLED", null, NodeMutant::doubled));
-        all.add(lie("TWO_SWAPPED", null, NodeMutant::swapped));
+                nodes -> nodes.loadClients.keepsReturnedMessages = true));
+        all.add(corruptHistory("LAST_IN_FIRST_OUT", Mutant.LAST_IN_FIRST_OUT, NodeMutant::reverse));
+        all.add(corruptHistory("ONE_LOST", null, takenMessages -> takenMessages.remove(takenMessages.size() / 2)));
+        all.add(corruptHistory("ONE_DOUBLED", null, NodeMutant::duplicateOne));
+        all.add(corruptHistory("TWO_SWAPPED", null, NodeMutant::swapTwo));
         return all;
     }
 
@@ -46,60 +46,61 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
         return all().stream().filter(m -> m.name().equals(name)).findFirst().orElseThrow();
     }
 
-    private static NodeMutant lie(String name, @Nullable Mutant twin, Consumer<List<NodeClients.Out>> lie) {
+    private static NodeMutant corruptHistory(
+            String name, @Nullable Mutant consensusMutant, Consumer<List<NodeClients.TakenMessage>> corruption) {
         return new NodeMutant(
                 name,
                 "the checker",
-                twin,
-                nodes -> nodes.planted = outs -> {
-                    List<NodeClients.Out> told = new ArrayList<>(outs);
-                    if (told.size() > 2) {
-                        lie.accept(told);
+                consensusMutant,
+                nodes -> nodes.historyMutation = takenMessages -> {
+                    List<NodeClients.TakenMessage> reported = new ArrayList<>(takenMessages);
+                    if (reported.size() > 2) {
+                        corruption.accept(reported);
                     }
-                    return told;
+                    return reported;
                 });
     }
 
     /** Reverses the order of the taken messages in each queue. */
-    private static void backwards(List<NodeClients.Out> outs) {
-        List<NodeClients.Out> first = List.copyOf(outs);
+    private static void reverse(List<NodeClients.TakenMessage> takenMessages) {
+        List<NodeClients.TakenMessage> first = List.copyOf(takenMessages);
         for (int queue = 0; queue < NodeClients.QUEUES.size(); queue++) {
             int of = queue;
             List<Long> values = first.stream()
                     .filter(o -> o.queue() == of)
-                    .map(NodeClients.Out::value)
+                    .map(NodeClients.TakenMessage::value)
                     .toList();
             int at = values.size();
             for (int i = 0; i < first.size(); i++) {
                 if (first.get(i).queue() == queue) {
-                    outs.set(i, withValue(first.get(i), values.get(--at)));
+                    takenMessages.set(i, withValue(first.get(i), values.get(--at)));
                 }
             }
         }
     }
 
-    private static void doubled(List<NodeClients.Out> outs) {
-        NodeClients.Out o = outs.get(outs.size() / 2);
-        outs.add(new NodeClients.Out(o.queue(), o.value(), Long.MAX_VALUE - 1, Long.MAX_VALUE));
+    private static void duplicateOne(List<NodeClients.TakenMessage> takenMessages) {
+        NodeClients.TakenMessage o = takenMessages.get(takenMessages.size() / 2);
+        takenMessages.add(new NodeClients.TakenMessage(o.queue(), o.value(), Long.MAX_VALUE - 1, Long.MAX_VALUE));
     }
 
     /** Swaps the messages of the first two non-overlapping takes from one queue. */
-    private static void swapped(List<NodeClients.Out> outs) {
-        for (int i = 0; i < outs.size(); i++) {
-            for (int j = i + 1; j < outs.size(); j++) {
-                NodeClients.Out a = outs.get(i);
-                NodeClients.Out b = outs.get(j);
+    private static void swapTwo(List<NodeClients.TakenMessage> takenMessages) {
+        for (int i = 0; i < takenMessages.size(); i++) {
+            for (int j = i + 1; j < takenMessages.size(); j++) {
+                NodeClients.TakenMessage a = takenMessages.get(i);
+                NodeClients.TakenMessage b = takenMessages.get(j);
                 if (a.queue() == b.queue() && a.returned() < b.called()) {
-                    outs.set(i, withValue(a, b.value()));
-                    outs.set(j, withValue(b, a.value()));
+                    takenMessages.set(i, withValue(a, b.value()));
+                    takenMessages.set(j, withValue(b, a.value()));
                     return;
                 }
             }
         }
     }
 
-    private static NodeClients.Out withValue(NodeClients.Out o, long value) {
-        return new NodeClients.Out(o.queue(), value, o.called(), o.returned());
+    private static NodeClients.TakenMessage withValue(NodeClients.TakenMessage o, long value) {
+        return new NodeClients.TakenMessage(o.queue(), value, o.called(), o.returned());
     }
 
     /**
@@ -107,14 +108,14 @@ record NodeMutant(String name, String row, @Nullable Mutant twin, Consumer<Simul
      */
     NodeSchedule schedule(long seed) {
         NodeSchedule s = new NodeSchedule(seed, 3);
-        s.nodes.survivesStops = true;
+        s.nodes.toleratesStops = true;
         change.accept(s.nodes);
         return s;
     }
 
     /** Runs a campaign until a check fails, for at most {@code maxSchedules} schedules. */
-    NodeCampaign campaign(long firstSeed, int most) {
-        return NodeCampaign.run(firstSeed, most, NodeSchedule.Outcome::unsafe, this::schedule);
+    NodeCampaign campaign(long firstSeed, int maxSchedules) {
+        return NodeCampaign.run(firstSeed, maxSchedules, NodeSchedule.Outcome::unsafe, this::schedule);
     }
 
     @Override

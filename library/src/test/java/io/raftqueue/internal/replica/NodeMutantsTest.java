@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class NodeMutantsTest {
     private static final int SCHEDULES = Integer.getInteger("mutants.nodes.schedules", 20);
     /** The schedule limit for mutants that no scenario detects. */
-    private static final int WITHOUT_STORY = 2_000;
+    private static final int SCHEDULES_WITHOUT_SCENARIO = 2_000;
 
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
 
@@ -27,20 +27,23 @@ class NodeMutantsTest {
     @ParameterizedTest
     @MethodSource("mutants")
     void isCaught(NodeMutant mutant) {
-        String story = mutant.twin() == null ? null : mutant.twin().caughtByStory();
-        int most = story == null ? Math.max(SCHEDULES, WITHOUT_STORY) : SCHEDULES;
-        NodeCampaign c = mutant.campaign(FIRST_SEED, most);
+        String scenario = mutant.consensusMutant() == null
+                ? null
+                : mutant.consensusMutant().caughtByScenario();
+        int maxSchedules = scenario == null ? Math.max(SCHEDULES, SCHEDULES_WITHOUT_SCENARIO) : SCHEDULES;
+        NodeCampaign c = mutant.campaign(FIRST_SEED, maxSchedules);
         System.out.printf(
-                "%-42s %-12s %s%n%-55s story: %s%n", mutant, mutant.row(), verdict(c), "", story == null ? "-" : story);
-        assertThat(c.failure != null || story != null).as("noticed").isTrue();
+                "%-42s %-12s %s%n%-55s story: %s%n",
+                mutant, mutant.row(), describe(c), "", scenario == null ? "-" : scenario);
+        assertThat(c.failure != null || scenario != null).as("noticed").isTrue();
     }
 
-    private static String verdict(NodeCampaign c) {
+    private static String describe(NodeCampaign c) {
         String stops = c.stops() == 0 ? "" : "; a member stopped itself in " + c.stops() + " of them";
         if (c.failure == null) {
             return "no check within " + c.schedules + " schedules" + stops;
         }
-        String first = c.failure.verdicts().get(0);
+        String first = c.failure.violations().get(0);
         String brief = first.length() > 150 ? first.substring(0, 150) + "…" : first;
         return "check after " + c.schedules + ", seed " + c.failure.seed() + ": " + brief + stops;
     }

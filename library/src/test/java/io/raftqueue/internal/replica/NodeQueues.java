@@ -1,7 +1,7 @@
 package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.List;
 
 /**
@@ -11,8 +11,8 @@ import java.util.List;
 final class NodeQueues {
     private static final int QUEUES = 3;
     private static final int SIZES = 14;
-    private static final int PATIENCE_MILLIS = 120_000;
-    private static final double RETURNS = 0.3;
+    private static final int TIMEOUT_MILLIS = 120_000;
+    private static final double RETURN_RATIO = 0.3;
 
     private final SimulatedNodes nodes;
     private final NodeRandom random;
@@ -21,23 +21,23 @@ final class NodeQueues {
     NodeQueues(SimulatedNodes nodes, NodeRandom random) {
         this.nodes = nodes;
         this.random = random;
-        clients = new LoadClients(nodes, PATIENCE_MILLIS);
-        clients.returns = RETURNS;
+        clients = new LoadClients(nodes, TIMEOUT_MILLIS);
+        clients.returnRatio = RETURN_RATIO;
     }
 
     void call(SimulatedMember at) {
         String queue = "passing" + random.nextInt(QUEUES);
-        int dice = random.nextInt(100);
+        int roll = random.nextInt(100);
         nodes.log(() -> "a client calls " + queue + " at " + at.name);
-        if (dice < 50) {
+        if (roll < 50) {
             clients.send(at, queue, size());
-        } else if (dice < 60) {
+        } else if (roll < 60) {
             clients.send(at, queue, size(), 0, size());
-        } else if (dice < 90) {
+        } else if (roll < 90) {
             clients.take(at, queue, 1 + random.nextInt(4));
-        } else if (dice < 94) {
+        } else if (roll < 94) {
             clients.submit(at, new Command.Configure(queue, (long) random.nextInt(4), null));
-        } else if (dice < 97) {
+        } else if (roll < 97) {
             clients.submit(at, new Command.Purge(queue));
         } else {
             clients.submit(at, new Command.DeleteQueue(queue));
@@ -48,31 +48,31 @@ final class NodeQueues {
         return random.nextInt(1 << random.nextInt(SIZES));
     }
 
-    boolean answered(List<SimulatedMember> askable) {
-        clients.giveUpCallsElsewhere(askable);
-        return clients.waiting() == 0 && (nodes.workers == null || nodes.workers.answered(askable));
+    boolean allCallsCompleted(List<SimulatedMember> activeMembers) {
+        clients.abandonCallsOutside(activeMembers);
+        return clients.waiting() == 0 && (nodes.workers == null || nodes.workers.answered(activeMembers));
     }
 
     /** Returns whether the queues are empty, and takes from those that are not. */
-    boolean drain(SimulatedMember leader, List<SimulatedMember> askable) {
-        clients.returns = 0;
-        boolean empty = nodes.workers == null || nodes.workers.drain(leader, askable);
-        for (QueueFigures queue : leader.core.stored.all()) {
+    boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
+        clients.returnRatio = 0;
+        boolean empty = nodes.workers == null || nodes.workers.drain(leader, activeMembers);
+        for (ReplicatedQueueStats queue : leader.core.stateWatcher.all()) {
             boolean others =
                     NodeClients.QUEUES.contains(queue.name()) || queue.name().equals(NodeWorkers.QUEUE);
             if (queue.depth() > 0 && !others) {
                 empty = false;
-                clients.take(askable.get(random.nextInt(askable.size())), queue.name(), 100);
+                clients.take(activeMembers.get(random.nextInt(activeMembers.size())), queue.name(), 100);
             }
         }
         return empty;
     }
 
-    void judge() {
+    void verify() {
         clients.requireCommitted(nodes.committed::hasNumber);
         clients.requireNothingLost();
         if (nodes.workers != null) {
-            nodes.workers.judge();
+            nodes.workers.verify();
         }
     }
 }

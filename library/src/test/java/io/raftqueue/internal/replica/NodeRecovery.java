@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -18,7 +18,7 @@ final class NodeRecovery {
     private final NodeDelivery delivery;
     private final RandomGenerator random;
     private final NodeQueues queues;
-    private final List<SimulatedMember> askable = new ArrayList<>();
+    private final List<SimulatedMember> activeMembers = new ArrayList<>();
 
     NodeRecovery(SimulatedNodes nodes, NodeDelivery delivery, RandomGenerator random, NodeQueues queues) {
         this.queues = queues;
@@ -43,59 +43,59 @@ final class NodeRecovery {
             }
         }
         int emptied = 0;
-        for (int i = 0; i < ROUNDS && nodes.verdicts.isEmpty(); i++) {
-            SimulatedMember leader = nodes.serving();
+        for (int i = 0; i < ROUNDS && nodes.violations.isEmpty(); i++) {
+            SimulatedMember leader = nodes.servingLeader();
             nodes.advance(leader == null ? 250 : 100);
-            delivery.all();
-            nodes.settle();
-            leader = nodes.serving();
-            if (leader == null || !answered(leader)) {
+            delivery.deliverAll();
+            nodes.processResults();
+            leader = nodes.servingLeader();
+            if (leader == null || !allCallsCompleted(leader)) {
                 continue;
             }
             if (emptied < 2 || !isEmpty(leader)) {
                 emptied = drain(leader) ? emptied + 1 : 0;
             } else if (agree(leader)) {
-                new NodeRest(nodes, delivery).run(askable);
+                new IdleClusterCheck(nodes, delivery).run(activeMembers);
                 return;
             }
         }
-        if (nodes.verdicts.isEmpty()) {
-            nodes.wrong(stuck());
+        if (nodes.violations.isEmpty()) {
+            nodes.reportViolation(describeStuck());
         }
     }
 
-    private boolean answered(SimulatedMember leader) {
-        askable.clear();
+    private boolean allCallsCompleted(SimulatedMember leader) {
+        activeMembers.clear();
         Configuration c = leader.core.consensus.configuration();
         for (SimulatedMember m : nodes.members) {
             if (m.up && c != null && c.member(m.incarnation()) != null) {
-                askable.add(m);
+                activeMembers.add(m);
             }
         }
-        nodes.clients.giveUpCallsElsewhere(askable);
-        return nodes.clients.calls.isEmpty() && queues.answered(askable);
+        nodes.clients.abandonCallsOutside(activeMembers);
+        return nodes.clients.calls.isEmpty() && queues.allCallsCompleted(activeMembers);
     }
 
     private static boolean isEmpty(SimulatedMember leader) {
-        return leader.core.stored.all().stream().allMatch(queue -> queue.depth() == 0);
+        return leader.core.stateWatcher.all().stream().allMatch(queue -> queue.depth() == 0);
     }
 
     /** Returns whether the queues are empty. Issues concurrent takes, one more than each queue should satisfy. */
     private boolean drain(SimulatedMember leader) {
-        boolean empty = queues.drain(leader, askable);
+        boolean empty = queues.drain(leader, activeMembers);
         for (int queue = 0; queue < NodeClients.QUEUES.size(); queue++) {
-            QueueFigures figures = leader.core.state().figures(NodeClients.QUEUES.get(queue));
-            long depth = figures == null ? 0 : figures.depth();
+            ReplicatedQueueStats stats = leader.core.state().stats(NodeClients.QUEUES.get(queue));
+            long depth = stats == null ? 0 : stats.depth();
             empty &= depth == 0;
             for (long i = Math.min(depth, 8); i >= 0; i--) {
-                SimulatedMember at = depth == 0 ? leader : askable.get(random.nextInt(askable.size()));
-                nodes.clients.takePatiently(9, at, queue);
+                SimulatedMember at = depth == 0 ? leader : activeMembers.get(random.nextInt(activeMembers.size()));
+                nodes.clients.takeWithoutTimeout(9, at, queue);
             }
         }
         return empty;
     }
 
-    private String stuck() {
+    private String describeStuck() {
         return NodeSchedule.STUCK + "two minutes after all faults ended, " + nodes.clients.calls.size()
                 + " calls are open or members differ: "
                 + nodes.members.stream()
@@ -107,7 +107,7 @@ final class NodeRecovery {
     }
 
     private boolean agree(SimulatedMember leader) {
-        return askable.stream()
+        return activeMembers.stream()
                 .allMatch(m ->
                         m.core.state().appliedIndex() == leader.core.state().appliedIndex()
                                 && m.core.state().hash() == leader.core.state().hash());

@@ -6,8 +6,8 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.runtime.Replica;
@@ -34,25 +34,25 @@ public final class NodeReplicas implements AutoCloseable {
     private final SimulatedNodes nodes;
     private final NodeDelivery delivery;
     private final LinkedBlockingQueue<Runnable> calls = new LinkedBlockingQueue<>();
-    private final Map<SimulatedMember, PublishedStatus> boards = new ConcurrentHashMap<>();
-    private final Thread engine = new Thread(this::play, "nodes");
-    private volatile boolean over;
+    private final Map<SimulatedMember, PublishedStatus> statuses = new ConcurrentHashMap<>();
+    private final Thread engine = new Thread(this::simulate, "nodes");
+    private volatile boolean stopped;
 
     public NodeReplicas(long seed, int voters) {
         nodes = new SimulatedNodes(seed);
         delivery = new NodeDelivery(nodes, nodes.random);
-        nodes.found(voters);
-        while (nodes.serving() == null) {
+        nodes.bootstrap(voters);
+        while (nodes.servingLeader() == null) {
             step();
         }
         engine.setDaemon(true);
         engine.start();
     }
 
-    private void play() {
-        long began = System.nanoTime();
-        long nodesBegan = nodes.now;
-        while (!over) {
+    private void simulate() {
+        long startedAt = System.nanoTime();
+        long simulatedStart = nodes.now;
+        while (!stopped) {
             try {
                 Runnable call = calls.poll(100, TimeUnit.MICROSECONDS);
                 while (call != null) {
@@ -62,63 +62,63 @@ public final class NodeReplicas implements AutoCloseable {
             } catch (InterruptedException e) {
                 return;
             }
-            if ((System.nanoTime() - began) * SPEED >= nodes.now - nodesBegan) {
+            if ((System.nanoTime() - startedAt) * SPEED >= nodes.now - simulatedStart) {
                 step();
             } else {
-                delivery.all();
+                delivery.deliverAll();
             }
         }
     }
 
     private void step() {
         nodes.advance(STEP_MILLIS);
-        delivery.all();
+        delivery.deliverAll();
         for (SimulatedMember m : nodes.members) {
             if (m.up) {
-                boards.computeIfAbsent(m, member -> new PublishedStatus(new CoreStatusSource(member.core)))
-                        .post(m.now(), false);
+                statuses.computeIfAbsent(m, member -> new PublishedStatus(new CoreStatusSource(member.core)))
+                        .publish(m.now(), false);
             }
         }
     }
 
     /** Returns the violations found so far. */
-    public List<String> verdicts() {
-        return CompletableFuture.supplyAsync(() -> List.copyOf(nodes.verdicts), calls::add)
+    public List<String> violations() {
+        return CompletableFuture.supplyAsync(() -> List.copyOf(nodes.violations), calls::add)
                 .join();
     }
 
     /** Returns the member with this zero-based index. */
     public Replica replica(int member) {
-        return new One(nodes.members.get(member));
+        return new SimulatedReplica(nodes.members.get(member));
     }
 
     @Override
     public void close() throws InterruptedException {
-        over = true;
+        stopped = true;
         engine.join();
     }
 
-    private final class One implements Replica {
+    private final class SimulatedReplica implements Replica {
         private final SimulatedMember member;
         private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
         private volatile boolean closed;
 
-        One(SimulatedMember member) {
+        SimulatedReplica(SimulatedMember member) {
             this.member = member;
             member.arrivals = queue -> arrivals.forEach(listener -> listener.accept(queue));
         }
 
-        private long patience(long nanos) {
+        private long simulatedTimeout(long nanos) {
             return (nanos - System.nanoTime()) * SPEED;
         }
 
-        private <V> CompletableFuture<V> call(Consumer<CompletableFuture<V>> way) {
+        private <V> CompletableFuture<V> call(Consumer<CompletableFuture<V>> action) {
             CompletableFuture<V> caller = new CompletableFuture<>();
             calls.add(() -> {
                 if (closed) {
                     caller.completeExceptionally(new ClosedException("not applied: " + member.name + " is closed"));
                 } else {
-                    way.accept(caller);
+                    action.accept(caller);
                     member.dirty = true;
                 }
             });
@@ -137,31 +137,31 @@ public final class NodeReplicas implements AutoCloseable {
 
         @Override
         public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
-            return call(caller -> member.submit(command, caller, late, patience(deadlineNanos)));
+            return call(caller -> member.submit(command, caller, late, simulatedTimeout(deadlineNanos)));
         }
 
         @Override
         public CompletableFuture<Void> readBarrier(long deadlineNanos) {
-            return call(caller -> member.read(caller, patience(deadlineNanos)));
+            return call(caller -> member.read(caller, simulatedTimeout(deadlineNanos)));
         }
 
         @Override
-        public QueueFigures figures(String queue) {
-            return member.core.stored.of(queue);
+        public ReplicatedQueueStats queueStats(String queue) {
+            return member.core.stateWatcher.of(queue);
         }
 
         @Override
-        public List<QueueFigures> allFigures() {
-            return member.core.stored.all();
+        public List<ReplicatedQueueStats> allQueueStats() {
+            return member.core.stateWatcher.all();
         }
 
         @Override
         public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
             return call(caller -> {
-                QueueFigures figures = figures(queue);
+                ReplicatedQueueStats stats = queueStats(queue);
                 QueueState state = member.core.state();
                 caller.complete(new Messages(
-                        figures == null ? 0 : figures.uid(),
+                        stats == null ? 0 : stats.uid(),
                         state.messages(queue, states, fromId, limit),
                         state.time(),
                         Map.of()));
@@ -170,7 +170,7 @@ public final class NodeReplicas implements AutoCloseable {
 
         @Override
         public long secret() {
-            return member.core.stored.secret();
+            return member.core.stateWatcher.secret();
         }
 
         @Override
@@ -184,8 +184,8 @@ public final class NodeReplicas implements AutoCloseable {
         }
 
         @Override
-        public MessageBody bodyAtHand(long queueUid, long id) {
-            byte[] stored = member.core.log.bodyAtHand(queueUid, id);
+        public MessageBody cachedBody(long queueUid, long id) {
+            byte[] stored = member.core.log.cachedBody(queueUid, id);
             return stored == null ? null : MessageCodec.decode(stored);
         }
 
@@ -196,11 +196,11 @@ public final class NodeReplicas implements AutoCloseable {
 
         @Override
         public NodeStatus status() {
-            return boards.get(member).status();
+            return statuses.get(member).status();
         }
 
         @Override
-        public void askToJoin(String raftAddress) {
+        public void requestJoin(String raftAddress) {
             throw new UnsupportedOperationException("joins are not simulated");
         }
 

@@ -17,15 +17,15 @@ final class NodeSchedule {
      */
     public record Outcome(
             long seed,
-            List<String> verdicts,
+            List<String> violations,
             List<String> stops,
             int steps,
-            int answered,
-            Set<Happening> happened,
+            int completedCalls,
+            Set<CoverageEvent> coverage,
             long fingerprint) {
         /** Returns whether a safety check failed. A stopped member or a stuck cluster does not count. */
         boolean unsafe() {
-            return verdicts.stream().anyMatch(v -> !v.startsWith(STUCK) && !v.startsWith(STOPPED));
+            return violations.stream().anyMatch(v -> !v.startsWith(STUCK) && !v.startsWith(STOPPED));
         }
     }
 
@@ -34,13 +34,13 @@ final class NodeSchedule {
     static final int STEPS = 420;
     private static final int CLIENTS = 4;
     /** One in this many schedules has intercontinental latency. */
-    private static final int FAR_APART = 8;
+    private static final int HIGH_LATENCY_ONE_IN = 8;
 
-    private static final int MOST_MILLIS_APART = 150;
+    private static final int MAX_LATENCY_MILLIS = 150;
 
     final SimulatedNodes nodes;
     /** The steps to skip: see {@link NodeShrinker}. */
-    final BitSet leftOut = new BitSet();
+    final BitSet skippedSteps = new BitSet();
 
     private final long seed;
     private final int voters;
@@ -56,48 +56,49 @@ final class NodeSchedule {
         this.nodes = new SimulatedNodes(seed);
         this.random = nodes.random;
         this.delivery = new NodeDelivery(nodes, random);
-        nodes.network.oneWayNanos =
-                random.nextInt(FAR_APART) == 0 ? random.nextInt(MOST_MILLIS_APART) * SimulatedNodes.MILLI : 0;
+        nodes.network.oneWayNanos = random.nextInt(HIGH_LATENCY_ONE_IN) == 0
+                ? random.nextInt(MAX_LATENCY_MILLIS) * SimulatedNodes.MILLI
+                : 0;
         this.faults = new NodeFaults(nodes, random, delivery);
         this.queues = new NodeQueues(nodes, random);
     }
 
     Outcome run() {
         try {
-            nodes.found(voters);
+            nodes.bootstrap(voters);
             nodes.members.forEach(m -> m.clockRate = 0.9 + random.nextInt(21) / 100.0);
-            begin();
+            awaitLeader();
             int configurations = nodes.committed.configurations;
-            for (int i = 0; i < STEPS && nodes.verdicts.isEmpty(); i++) {
+            for (int i = 0; i < STEPS && nodes.violations.isEmpty(); i++) {
                 random.step(i);
-                if (!leftOut.get(i)) {
+                if (!skippedSteps.get(i)) {
                     steps++;
                     step(i);
-                    nodes.settle();
+                    nodes.processResults();
                 }
             }
             random.step(STEPS);
             if (nodes.committed.configurations > configurations) {
-                nodes.happened.add(Happening.MEMBERSHIP_CHANGE);
+                nodes.coverage.add(CoverageEvent.MEMBERSHIP_CHANGE);
             }
-            if (nodes.verdicts.isEmpty()) {
+            if (nodes.violations.isEmpty()) {
                 new NodeRecovery(nodes, delivery, random, queues).run();
             }
         } catch (RuntimeException e) {
-            nodes.wrong(STOPPED + e);
+            nodes.reportViolation(STOPPED + e);
             nodes.log(() -> Arrays.toString(e.getStackTrace()));
         }
-        if (nodes.verdicts.isEmpty()) {
-            nodes.clients.judge();
-            queues.judge();
+        if (nodes.violations.isEmpty()) {
+            nodes.clients.verify();
+            queues.verify();
         }
         return new Outcome(
                 seed,
-                List.copyOf(nodes.verdicts),
+                List.copyOf(nodes.violations),
                 List.copyOf(nodes.stops),
                 steps,
-                nodes.clients.answered,
-                Set.copyOf(nodes.happened),
+                nodes.clients.completed,
+                Set.copyOf(nodes.coverage),
                 fingerprint());
     }
 
@@ -112,15 +113,15 @@ final class NodeSchedule {
     }
 
     /** Runs until a leader is serving. */
-    private void begin() {
+    private void awaitLeader() {
         for (int i = 0; i < 200; i++) {
             nodes.advance(200);
-            delivery.all();
-            if (nodes.serving() != null) {
+            delivery.deliverAll();
+            if (nodes.servingLeader() != null) {
                 return;
             }
         }
-        nodes.wrong(STUCK + "no leader at the beginning");
+        nodes.reportViolation(STUCK + "no leader at the beginning");
     }
 
     private SimulatedMember any() {
@@ -129,41 +130,41 @@ final class NodeSchedule {
 
     private void step(int number) {
         nodes.log(() -> "-- step " + number);
-        int dice = random.nextInt(1000);
-        if (nodes.workers != null && dice >= 720 && dice < 920) {
+        int roll = random.nextInt(1000);
+        if (nodes.workers != null && roll >= 720 && roll < 920) {
             SimulatedMember m = any();
-            if (SimulatedNodes.runs(m) && m.core.membership.cluster().id() != null) {
+            if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
                 nodes.workers.call(m);
             }
-        } else if (dice < 560) {
-            delivery.one();
-        } else if (dice < 640) {
+        } else if (roll < 560) {
+            delivery.deliverOne();
+        } else if (roll < 640) {
             SimulatedMember m = any();
-            if (SimulatedNodes.runs(m)) {
+            if (SimulatedNodes.isRunning(m)) {
                 nodes.run(
                         m,
                         (m.diskTasks.isEmpty() && m.encodings.isEmpty()) || random.nextBoolean()
                                 ? m::flush
                                 : m::diskWork);
             }
-        } else if (dice < 720) {
+        } else if (roll < 720) {
             nodes.advance(random.nextInt(8) == 0 ? 200 + random.nextInt(2000) : 5 + random.nextInt(120));
-        } else if (dice < 880) {
+        } else if (roll < 880) {
             client();
-        } else if (dice < 920) {
+        } else if (roll < 920) {
             SimulatedMember m = any();
-            if (SimulatedNodes.runs(m) && m.core.membership.cluster().id() != null) {
+            if (SimulatedNodes.isRunning(m) && m.core.membership.cluster().id() != null) {
                 queues.call(m);
             }
-        } else if (dice < 925) {
+        } else if (roll < 925) {
             nodes.clients.cancelOne();
-        } else if (dice < 940) {
+        } else if (roll < 940) {
             SimulatedMember m = any();
-            if (SimulatedNodes.runs(m)) {
+            if (SimulatedNodes.isRunning(m)) {
                 nodes.clients.read(m);
             }
         } else {
-            faults.happen(random.nextInt(100));
+            faults.inject(random.nextInt(100));
         }
     }
 
@@ -172,7 +173,7 @@ final class NodeSchedule {
         boolean busy = nodes.clients.calls.stream().anyMatch(c -> c.client() == client);
         SimulatedMember m = any();
         if (busy && client > 0
-                || !SimulatedNodes.runs(m)
+                || !SimulatedNodes.isRunning(m)
                 || m.core.membership.cluster().id() == null) {
             return; // client 0 does not wait for responses
         }

@@ -9,7 +9,7 @@ import java.util.function.Function;
  * unchanged.
  */
 final class NodeShrinker {
-    private static final int MOST_RUNS = 3_000;
+    private static final int MAX_RUNS = 3_000;
 
     private final Function<BitSet, NodeSchedule> schedule;
     private final String kind;
@@ -25,41 +25,41 @@ final class NodeShrinker {
      *
      * @param schedule creates a new schedule that skips the given steps
      */
-    static BitSet shrink(Function<BitSet, NodeSchedule> schedule, String verdict) {
-        return new NodeShrinker(schedule, kind(verdict)).shrink();
+    static BitSet shrink(Function<BitSet, NodeSchedule> schedule, String violation) {
+        return new NodeShrinker(schedule, kind(violation)).shrink();
     }
 
     /** Returns the violation's prefix, because the rest of its text varies with the steps. */
-    static String kind(String verdict) {
-        return verdict.substring(0, verdict.indexOf(':') + 1);
+    static String kind(String violation) {
+        return violation.substring(0, violation.indexOf(':') + 1);
     }
 
     private BitSet shrink() {
-        BitSet leftOut = new BitSet();
-        for (int length = NodeSchedule.STEPS / 2; length > 0; length = next(length, leftOut)) {
-            for (int from = 0; from < NodeSchedule.STEPS && runs < MOST_RUNS; from += length) {
-                BitSet more = (BitSet) leftOut.clone();
-                more.set(from, Math.min(NodeSchedule.STEPS, from + length));
-                if (more.cardinality() > leftOut.cardinality() && fails(more)) {
-                    leftOut = more;
+        BitSet skipped = new BitSet();
+        for (int length = NodeSchedule.STEPS / 2; length > 0; length = next(length, skipped)) {
+            for (int from = 0; from < NodeSchedule.STEPS && runs < MAX_RUNS; from += length) {
+                BitSet candidate = (BitSet) skipped.clone();
+                candidate.set(from, Math.min(NodeSchedule.STEPS, from + length));
+                if (candidate.cardinality() > skipped.cardinality() && fails(candidate)) {
+                    skipped = candidate;
                 }
             }
         }
-        return leftOut;
+        return skipped;
     }
 
-    private int rest = NodeSchedule.STEPS;
+    private int previousRemaining = NodeSchedule.STEPS;
 
     /** Returns the next chunk length. Single steps are retried for as long as some can be removed. */
-    private int next(int length, BitSet leftOut) {
-        int left = NodeSchedule.STEPS - leftOut.cardinality();
-        boolean again = length == 1 && left < rest && runs < MOST_RUNS;
-        rest = left;
+    private int next(int length, BitSet skipped) {
+        int remaining = NodeSchedule.STEPS - skipped.cardinality();
+        boolean again = length == 1 && remaining < previousRemaining && runs < MAX_RUNS;
+        previousRemaining = remaining;
         return again ? 1 : length / 2;
     }
 
-    private boolean fails(BitSet leftOut) {
+    private boolean fails(BitSet skipped) {
         runs++;
-        return schedule.apply(leftOut).run().verdicts().stream().anyMatch(v -> kind(v).equals(kind));
+        return schedule.apply(skipped).run().violations().stream().anyMatch(v -> kind(v).equals(kind));
     }
 }

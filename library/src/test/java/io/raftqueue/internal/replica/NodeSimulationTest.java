@@ -16,23 +16,24 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  */
 class NodeSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 200);
-    private static final int OF_FIVE = Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
+    private static final int FIVE_NODE_SCHEDULES =
+            Integer.getInteger("simulation.nodes.five", Math.max(1, SCHEDULES / 4));
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
     private static final int THREADS = Integer.getInteger("simulation.threads", 1);
     /** With fewer schedules, coverage ratios are not meaningful. */
-    private static final int MANY = 50;
+    private static final int MIN_SCHEDULES_FOR_COVERAGE = 50;
 
     @Test
-    void threeNodesKeepTheirPromise() {
-        keepTheirPromise(3, SCHEDULES);
+    void threeNodesUpholdGuarantees() {
+        assertGuarantees(3, SCHEDULES);
     }
 
     @Test
-    void fiveNodesKeepTheirPromise() {
-        keepTheirPromise(5, OF_FIVE);
+    void fiveNodesUpholdGuarantees() {
+        assertGuarantees(5, FIVE_NODE_SCHEDULES);
     }
 
-    private static void keepTheirPromise(int voters, int schedules) {
+    private static void assertGuarantees(int voters, int schedules) {
         if (schedules == 0) {
             return;
         }
@@ -42,28 +43,28 @@ class NodeSimulationTest {
             System.out.println(NodeCampaign.explain(c.failure, seed -> new NodeSchedule(seed, voters)));
         }
         assertThat(c.failure).isNull();
-        if (schedules >= MANY) {
-            assertThat(c.reached(Happening.TAIL_AT_ELECTION)).isGreaterThanOrEqualTo(schedules / 5);
-            assertThat(c.reached(Happening.MEMBERSHIP_CHANGE)).isGreaterThanOrEqualTo(schedules / 10);
-            assertThat(c.reached(Happening.SNAPSHOT_INSTALL)).isGreaterThanOrEqualTo(schedules / 10);
-            for (Happening h : Happening.values()) {
+        if (schedules >= MIN_SCHEDULES_FOR_COVERAGE) {
+            assertThat(c.reached(CoverageEvent.TAIL_AT_ELECTION)).isGreaterThanOrEqualTo(schedules / 5);
+            assertThat(c.reached(CoverageEvent.MEMBERSHIP_CHANGE)).isGreaterThanOrEqualTo(schedules / 10);
+            assertThat(c.reached(CoverageEvent.SNAPSHOT_INSTALL)).isGreaterThanOrEqualTo(schedules / 10);
+            for (CoverageEvent h : CoverageEvent.values()) {
                 assertThat(c.reached(h)).as(h.text).isPositive();
             }
         }
     }
 
     @Test
-    void theSameSeedIsTheSameHistory() {
+    void sameSeedProducesSameHistory() {
         for (long seed = 1; seed <= 5; seed++) {
             assertThat(new NodeSchedule(seed, 3).run()).isEqualTo(new NodeSchedule(seed, 3).run());
         }
     }
 
     @Test
-    void aLogThatIsNotForcedIsNoticed() {
-        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, o -> !o.verdicts().isEmpty(), seed -> {
+    void missingFsyncIsDetected() {
+        NodeCampaign c = NodeCampaign.run(FIRST_SEED, 2000, o -> !o.violations().isEmpty(), seed -> {
             NodeSchedule s = new NodeSchedule(seed, 3);
-            s.nodes.forces = false;
+            s.nodes.fsync = false;
             return s;
         });
         System.out.println("without fsync: " + c.summary());
@@ -71,24 +72,24 @@ class NodeSimulationTest {
     }
 
     @Test
-    void aFailingSeedIsToldInFewSteps() {
+    void failingSeedIsShrunk() {
         NodeMutant mutant = NodeMutant.of("VOTES_WITHOUT_COMPARING_LOGS");
         NodeCampaign c = mutant.campaign(FIRST_SEED, 2000);
         assertThat(c.failure).isNotNull();
 
-        List<String> told =
+        List<String> lines =
                 NodeCampaign.explain(c.failure, mutant::schedule).lines().toList();
 
-        System.out.println(told.get(0) + "\n" + told.get(1));
-        int left = Integer.parseInt(told.get(1).replaceAll("shrunk to (\\d+) of .*", "$1"));
+        System.out.println(lines.get(0) + "\n" + lines.get(1));
+        int left = Integer.parseInt(lines.get(1).replaceAll("shrunk to (\\d+) of .*", "$1"));
         assertThat(left).isLessThan(NodeSchedule.STEPS / 4);
-        String kind = NodeShrinker.kind(c.failure.verdicts().get(0));
-        assertThat(told.get(told.size() - 1)).startsWith("[" + kind);
+        String kind = NodeShrinker.kind(c.failure.violations().get(0));
+        assertThat(lines.get(lines.size() - 1)).startsWith("[" + kind);
     }
 
     @Test
     @EnabledIfSystemProperty(named = "simulation.nodes.replay", matches = "\\d+")
-    void tellsOneSeed() {
+    void replayOneSeed() {
         long seed = Long.getLong("simulation.nodes.replay");
         int voters = Integer.getInteger("simulation.nodes.voters", 3);
         System.out.println(NodeCampaign.trace(new NodeSchedule(seed, voters)));

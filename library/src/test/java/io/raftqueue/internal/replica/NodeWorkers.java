@@ -3,10 +3,10 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
-import io.raftqueue.internal.queue.DeliveryCommand.Ending;
+import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
@@ -30,28 +30,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeWorkers {
     static final String QUEUE = "jobs";
-    private static final long PATIENCE_NANOS = 120_000 * SimulatedNodes.MILLI;
+    private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final int MAX_DELIVERIES = 4;
     private static final int SIZES = 13;
     /** The maximum clock rate of any member. */
-    private static final double FASTEST = 1.1;
+    private static final double MAX_CLOCK_RATE = 1.1;
     /** The leader expires due leases within this time. */
-    private static final long ENDS_MILLIS = 2_000;
+    private static final long MAX_EXPIRY_DELAY_MILLIS = 2_000;
 
     /** Worker statistics accumulated over many schedules. */
     static final class Tally {
         long acked;
         /** Redeliveries for any reason. */
-        long again;
+        long redeliveries;
         /** Redeliveries after a lease expired without an ack or nack. */
-        long ended;
+        long expired;
         /** Bodies that a leader rewrote. */
         long rewritten;
 
         @Override
         public String toString() {
-            return acked + " acknowledged, " + again + " redelivered, " + ended + " of them after lease expiry, "
-                    + rewritten + " bodies rewritten";
+            return acked + " acknowledged, " + redeliveries + " redelivered, " + expired
+                    + " of them after lease expiry, " + rewritten + " bodies rewritten";
         }
     }
 
@@ -69,30 +69,32 @@ final class NodeWorkers {
             CompletableFuture<Result> result) {}
 
     /** A redelivery of a message whose holder sent no ack or nack. */
-    private record Again(Delivery ended, long at) {}
+    private record Redelivery(Delivery expired, long at) {}
 
     private final SimulatedNodes nodes;
     private final Tally tally;
-    private final CommittedDeliveries truth;
+    private final CommittedDeliveries model;
     private final List<Call> calls = new ArrayList<>();
     private final List<Held> held = new ArrayList<>();
     /** The IDs of messages whose ack succeeded. */
     private final Set<Long> done = new HashSet<>();
     /** The simulated time until which a worker may rely on its lease. */
-    private final Map<Delivery, Double> promised = new HashMap<>();
+    private final Map<Delivery, Double> guaranteedUntil = new HashMap<>();
 
-    private final List<Again> again = new ArrayList<>();
+    private final List<Redelivery> redeliveries = new ArrayList<>();
     private boolean configured;
     private boolean draining;
     private long nextValue = 1;
-    private long served;
+    private long drainStartedAt;
 
     NodeWorkers(SimulatedNodes nodes, Tally tally) {
         this.nodes = nodes;
         this.tally = tally;
-        truth = new CommittedDeliveries(
-                QUEUE, nodes::wrong, (job, ended) -> again.add(new Again(new Delivery(job.id, ended), nodes.now)));
-        nodes.committed.witness = truth;
+        model = new CommittedDeliveries(
+                QUEUE,
+                nodes::reportViolation,
+                (job, expired) -> redeliveries.add(new Redelivery(new Delivery(job.id, expired), nodes.now)));
+        nodes.committed.listener = model;
     }
 
     static long value(MessageBody body) {
@@ -101,7 +103,7 @@ final class NodeWorkers {
 
     /** Performs a random worker action on the member. */
     void call(SimulatedMember at) {
-        int dice = nodes.random.nextInt(100);
+        int roll = nodes.random.nextInt(100);
         if (!configured) {
             configured = true;
             submit(
@@ -115,21 +117,21 @@ final class NodeWorkers {
                                     200L,
                                     Setting.MAX_RETRY_DELAY,
                                     1_000L)));
-        } else if (dice < 30) {
+        } else if (roll < 30) {
             List<MessageBody> bodies = new ArrayList<>();
             for (int i = nodes.random.nextInt(3); i >= 0; i--) {
                 bodies.add(body(8 + nodes.random.nextInt(1 << nodes.random.nextInt(SIZES))));
             }
             submit(at, new Command.SendAll(QUEUE, bodies));
-        } else if (dice < 60) {
+        } else if (roll < 60) {
             lease(at, 1 + nodes.random.nextInt(4), nodes.random.nextInt(3) * 1_000L);
-        } else if (dice < 92) {
+        } else if (roll < 92) {
             if (!held.isEmpty()) {
                 settleOne(at, held.remove(nodes.random.nextInt(held.size())));
             }
-        } else if (dice < 94) {
+        } else if (roll < 94) {
             submit(at, new DeliveryCommand.Requeue(QUEUE, 0, 2));
-        } else if (dice < 96) {
+        } else if (roll < 96) {
             submit(at, new Command.Take(QUEUE, 1 + nodes.random.nextInt(3)));
         } else {
             readAll(at);
@@ -145,22 +147,22 @@ final class NodeWorkers {
         submit(
                 at,
                 new DeliveryCommand.Lease(
-                        QUEUE, max, 0, millis == 0 ? 1_500 : millis, at.core.stored.secret() == 0 ? 7 : 0));
+                        QUEUE, max, 0, millis == 0 ? 1_500 : millis, at.core.stateWatcher.secret() == 0 ? 7 : 0));
     }
 
     private void settleOne(SimulatedMember at, Held one) {
         List<Delivery> deliveries = List.of(one.delivery());
-        int dice = nodes.random.nextInt(100);
-        if (dice < 55) {
+        int roll = nodes.random.nextInt(100);
+        if (roll < 55) {
             submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), deliveries));
-        } else if (dice < 65) {
+        } else if (roll < 65) {
             submit(
                     at,
                     new DeliveryCommand.Extend(QUEUE, one.queueUid(), deliveries, 1_000 + nodes.random.nextInt(3_000)));
             held.add(one);
-        } else if (dice < 85) {
-            Ending ending = dice < 75 ? Ending.RETRY : dice < 80 ? Ending.RELEASE : Ending.REJECT;
-            long delay = ending == Ending.RETRY ? nodes.random.nextInt(3) * 100L - 1 : -1;
+        } else if (roll < 85) {
+            NackType ending = roll < 75 ? NackType.RETRY : roll < 80 ? NackType.RELEASE : NackType.REJECT;
+            long delay = ending == NackType.RETRY ? nodes.random.nextInt(3) * 100L - 1 : -1;
             MessageBody error = nodes.random.nextBoolean() ? body(8 + nodes.random.nextInt(100)) : null;
             submit(at, new DeliveryCommand.Nack(QUEUE, one.queueUid(), deliveries, ending, delay, error));
         } // otherwise the worker dies
@@ -172,11 +174,11 @@ final class NodeWorkers {
                 "a worker at " + at.name + " asks for " + command.getClass().getSimpleName() + " "
                         + (command instanceof DeliveryCommand.Ack ack ? ack.deliveries() : ""));
         calls.add(new Call(at, command, nodes.now, Set.copyOf(done), result));
-        at.submit(command, result, PATIENCE_NANOS);
+        at.submit(command, result, TIMEOUT_NANOS);
     }
 
     /** Processes the calls that have completed. */
-    void settle() {
+    void processResults() {
         for (int i = 0; i < calls.size(); ) {
             Call c = calls.get(i);
             if (!c.result().isDone()) {
@@ -204,10 +206,11 @@ final class NodeWorkers {
         long id = leased.firstId() + i;
         Delivery delivery = new Delivery(id, leased.entry());
         if (c.doneBefore().contains(id)) {
-            nodes.wrong("delivery: message " + id + " was reported as acknowledged before a lease request to "
+            nodes.reportViolation("delivery: message " + id + " was reported as acknowledged before a lease request to "
                     + c.at().name + ", which delivered it again");
         }
-        promised.merge(delivery, c.calledAt() + leased.leaseMillis() * SimulatedNodes.MILLI / FASTEST, Math::max);
+        guaranteedUntil.merge(
+                delivery, c.calledAt() + leased.leaseMillis() * SimulatedNodes.MILLI / MAX_CLOCK_RATE, Math::max);
         held.add(new Held(leased.queueUid(), delivery));
         if (!c.at().isOff()) {
             read(c.at(), id, leased.bodyQueue(), leased.firstBody() + i);
@@ -224,13 +227,13 @@ final class NodeWorkers {
             }
             Delivery delivery = deliveries.get(i);
             if (c.command() instanceof DeliveryCommand.Extend extend) {
-                double until = c.calledAt() + extend.leaseMillis() * SimulatedNodes.MILLI / FASTEST;
-                promised.merge(delivery, until, Math::max);
+                double until = c.calledAt() + extend.leaseMillis() * SimulatedNodes.MILLI / MAX_CLOCK_RATE;
+                guaranteedUntil.merge(delivery, until, Math::max);
             } else {
                 done.add(delivery.id());
-                Job job = truth.job(delivery.id());
+                Job job = model.job(delivery.id());
                 if (job == null || !job.acked) {
-                    nodes.wrong("acknowledged: reported to the worker of message " + delivery.id()
+                    nodes.reportViolation("acknowledged: reported to the worker of message " + delivery.id()
                             + ", but no member committed it");
                 }
             }
@@ -239,99 +242,100 @@ final class NodeWorkers {
 
     /** Checks that the member can read every message that is still in the queue. */
     private void readAll(SimulatedMember at) {
-        if (!SimulatedNodes.runs(at) || at.isOff()) {
+        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
             return;
         }
         for (StoredMessage m :
                 at.core.state().messages(QUEUE, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)) {
             read(at, m.id(), m.bodyQueue(), m.body());
             if (m.errorQueue() > 0 && at.core.log.body(m.errorQueue(), m.errorBody()) == null) {
-                nodes.wrong("body: " + at.name + " cannot read the error of " + m);
+                nodes.reportViolation("body: " + at.name + " cannot read the error of " + m);
             }
         }
     }
 
     private void read(SimulatedMember at, long id, long bodyQueue, long body) {
-        Job job = truth.job(id);
+        Job job = model.job(id);
         byte[] stored = at.core.log.body(bodyQueue, body);
         if (job == null || (stored == null && job.gone)) {
             return; // settled in the meantime
         }
         if (stored == null) {
-            nodes.wrong("body: " + at.name + " cannot read " + job);
+            nodes.reportViolation("body: " + at.name + " cannot read " + job);
         } else if (value(MessageCodec.decode(stored)) != job.value) {
-            nodes.wrong("body: " + at.name + " reads the wrong body for " + job);
+            nodes.reportViolation("body: " + at.name + " reads the wrong body for " + job);
         }
     }
 
     /** Abandons the calls on a failed member. */
-    void unanswered(SimulatedMember gone) {
-        settle();
+    void abandonCalls(SimulatedMember gone) {
+        processResults();
         calls.removeIf(c -> c.at() == gone);
     }
 
-    boolean answered(List<SimulatedMember> askable) {
-        calls.removeIf(c -> !askable.contains(c.at()));
+    boolean answered(List<SimulatedMember> activeMembers) {
+        calls.removeIf(c -> !activeMembers.contains(c.at()));
         return calls.isEmpty();
     }
 
     /** Returns whether the queue is empty. If not, leases and acks messages and requeues dead letters. */
-    boolean drain(SimulatedMember leader, List<SimulatedMember> askable) {
-        QueueFigures figures = leader.core.state().figures(QUEUE);
-        if (figures == null) {
+    boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
+        ReplicatedQueueStats stats = leader.core.state().stats(QUEUE);
+        if (stats == null) {
             return true;
         }
         if (!draining) {
             draining = true;
             held.clear(); // all workers die, so their messages are redelivered
-            served = nodes.now;
+            drainStartedAt = nodes.now;
         }
-        askable.forEach(this::readAll);
-        truth.compare(figures);
-        requireEndedLeases(leader);
-        SimulatedMember at = askable.get(nodes.random.nextInt(askable.size()));
+        activeMembers.forEach(this::readAll);
+        model.compare(stats);
+        requireLeasesExpired(leader);
+        SimulatedMember at = activeMembers.get(nodes.random.nextInt(activeMembers.size()));
         for (Held one : held) {
             submit(at, new DeliveryCommand.Ack(QUEUE, one.queueUid(), List.of(one.delivery())));
         }
         held.clear();
-        if (figures.depth() > 0) {
+        if (stats.depth() > 0) {
             lease(at, 100, 5_000);
-        } else if (figures.deliveries().dead() > 0) {
+        } else if (stats.deliveries().dead() > 0) {
             submit(at, new DeliveryCommand.Requeue(QUEUE, 0, 100));
         }
-        return living(figures) == 0;
+        return remaining(stats) == 0;
     }
 
-    private static long living(QueueFigures figures) {
-        return figures.depth()
-                + figures.deliveries().leased()
-                + figures.deliveries().delayed()
-                + figures.deliveries().dead();
+    private static long remaining(ReplicatedQueueStats stats) {
+        return stats.depth()
+                + stats.deliveries().leased()
+                + stats.deliveries().delayed()
+                + stats.deliveries().dead();
     }
 
     /** Checks that, with a live leader, no lease lasts much longer than it should. */
-    private void requireEndedLeases(SimulatedMember leader) {
+    private void requireLeasesExpired(SimulatedMember leader) {
         long time = leader.core.wallClock.millis();
         for (StoredMessage m : leader.core
                 .state()
                 .messages(QUEUE, EnumSet.of(StoredState.LEASED, StoredState.DELAYED), 0, Integer.MAX_VALUE)) {
-            if (time - m.until() > ENDS_MILLIS && nodes.now - served > 2 * ENDS_MILLIS * SimulatedNodes.MILLI) {
-                nodes.wrong(
+            if (time - m.until() > MAX_EXPIRY_DELAY_MILLIS
+                    && nodes.now - drainStartedAt > 2 * MAX_EXPIRY_DELAY_MILLIS * SimulatedNodes.MILLI) {
+                nodes.reportViolation(
                         "lease: expired at " + m.until() + ", now it is " + time + " and it is still pending: " + m);
             }
         }
     }
 
-    void judge() {
-        tally.acked += truth.acked;
-        tally.again += truth.redelivered;
-        tally.ended += again.size();
-        tally.rewritten += truth.rewritten;
-        for (Again each : again) {
-            @Nullable Double until = promised.get(each.ended());
-            if (until != null && each.at() < until - SimulatedNodes.MILLI) {
-                nodes.wrong("lease: " + each.ended() + " was to last until " + until / 1e6
-                        + ", but the message was redelivered by " + each.at() / 1e6);
+    void verify() {
+        tally.acked += model.acked;
+        tally.redeliveries += model.redelivered;
+        tally.expired += redeliveries.size();
+        tally.rewritten += model.rewritten;
+        for (Redelivery redelivery : redeliveries) {
+            @Nullable Double until = guaranteedUntil.get(redelivery.expired());
+            if (until != null && redelivery.at() < until - SimulatedNodes.MILLI) {
+                nodes.reportViolation("lease: " + redelivery.expired() + " was to last until " + until / 1e6
+                        + ", but the message was redelivered by " + redelivery.at() / 1e6);
             }
         }
     }

@@ -7,53 +7,53 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
  * violation.
  */
 final class OperatorAdvice {
-    private static final long AGAIN_NANOS = 5_000 * SimulatedNodes.MILLI;
+    private static final long RETRY_INTERVAL_NANOS = 5_000 * SimulatedNodes.MILLI;
 
     private final SimulatedNodes nodes;
-    private final OperatorHands hands;
-    private long askedAt;
+    private final OperatorActions operator;
+    private long requestedAt;
 
-    OperatorAdvice(SimulatedNodes nodes, OperatorHands hands) {
+    OperatorAdvice(SimulatedNodes nodes, OperatorActions operator) {
         this.nodes = nodes;
-        this.hands = hands;
+        this.operator = operator;
     }
 
-    void heed() {
+    void follow() {
         for (SimulatedMember m : nodes.members) {
             if (m.stopped) {
-                heedLastWords(m);
-            } else if (m.up && m.core.membership.cluster().refusal() != null) {
-                heed(m, m.core.membership.cluster().refusal());
+                followStopMessage(m);
+            } else if (m.up && m.core.membership.cluster().joinProblem() != null) {
+                follow(m, m.core.membership.cluster().joinProblem());
             }
         }
     }
 
     /** A member may stop only after older backups were restored, when it holds more data than they do. */
-    private void heedLastWords(SimulatedMember m) {
-        String why = nodes.stops.get(nodes.stops.size() - 1);
-        if (why.contains("restored from older copies") && why.contains("start this server with an empty one")) {
-            hands.startEmpty(m);
+    private void followStopMessage(SimulatedMember m) {
+        String reason = nodes.stops.get(nodes.stops.size() - 1);
+        if (reason.contains("restored from older copies") && reason.contains("start this server with an empty one")) {
+            operator.startEmpty(m);
         } else {
-            nodes.wrong(NodeSchedule.STOPPED + why);
+            nodes.reportViolation(NodeSchedule.STOPPED + reason);
         }
     }
 
-    private void heed(SimulatedMember m, String refusal) {
-        if (refusal.contains("was restored from an older copy")
-                && refusal.contains("start it with an empty directory")) {
-            hands.startEmpty(m);
-        } else if (refusal.contains("remove " + m.name + " first")) { // the backups predate the member's move
-            ask(Admin.Kind.REMOVE, m);
-        } else if (refusal.contains("join it again") && hands.leaving != m) {
-            ask(Admin.Kind.JOIN, m);
+    private void follow(SimulatedMember m, String rejection) {
+        if (rejection.contains("was restored from an older copy")
+                && rejection.contains("start it with an empty directory")) {
+            operator.startEmpty(m);
+        } else if (rejection.contains("remove " + m.name + " first")) { // the backups predate the member's move
+            request(Admin.Kind.REMOVE, m);
+        } else if (rejection.contains("join it again") && operator.leaving != m) {
+            request(Admin.Kind.JOIN, m);
         }
     }
 
-    private void ask(Admin.Kind kind, SimulatedMember whom) {
-        SimulatedMember leader = nodes.serving();
-        if (leader != null && nodes.now - askedAt > AGAIN_NANOS) {
-            askedAt = nodes.now;
-            OperatorHands.request(leader, kind, whom);
+    private void request(Admin.Kind kind, SimulatedMember target) {
+        SimulatedMember leader = nodes.servingLeader();
+        if (leader != null && nodes.now - requestedAt > RETRY_INTERVAL_NANOS) {
+            requestedAt = nodes.now;
+            OperatorActions.request(leader, kind, target);
         }
     }
 }

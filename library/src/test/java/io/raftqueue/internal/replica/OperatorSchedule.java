@@ -21,21 +21,21 @@ final class OperatorSchedule {
     static final String QUEUE = "orders";
     private static final int STEPS = 6;
     private static final int STEP_MILLIS = 50;
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int TIMEOUT_SECONDS = 60;
 
     final SimulatedNodes nodes;
     final NodeRandom random;
     final LoadClients clients;
     final List<OperatorStep> done = new ArrayList<>();
     private final NodeDelivery delivery;
-    private final OperatorHands hands;
+    private final OperatorActions operator;
     private final OperatorAdvice advice;
     /** The published status of each run of a member. */
-    private final Map<ReplicaCore, PublishedStatus> boards = new IdentityHashMap<>();
+    private final Map<ReplicaCore, PublishedStatus> statuses = new IdentityHashMap<>();
     /** Readiness as last seen by a load balancer that probes once per second. */
-    private final boolean[] trusted = new boolean[VOTERS];
+    private final boolean[] inRotation = new boolean[VOTERS];
 
-    private long askedAt;
+    private long probedAt;
     /** The mutation to apply once the cluster is running. */
     Consumer<SimulatedNodes> mutant = unchanged -> {};
     /** Whether clients may send requests. */
@@ -43,49 +43,49 @@ final class OperatorSchedule {
 
     OperatorSchedule(long seed) {
         nodes = new SimulatedNodes(seed);
-        nodes.survivesStops = true;
-        nodes.mayBeginAnew = true;
+        nodes.toleratesStops = true;
+        nodes.allowsSecondCluster = true;
         random = nodes.random;
         delivery = new NodeDelivery(nodes, random);
         clients = new LoadClients(nodes, 10_000);
-        hands = new OperatorHands(this);
-        advice = new OperatorAdvice(nodes, hands);
+        operator = new OperatorActions(this);
+        advice = new OperatorAdvice(nodes, operator);
     }
 
     /** Runs the schedule and returns the violations, if any. */
     List<String> run(List<OperatorStep> allowed) {
-        begin();
+        formCluster();
         mutant.accept(nodes);
-        for (int i = 0; i < STEPS && nodes.verdicts.isEmpty(); i++) {
+        for (int i = 0; i < STEPS && nodes.violations.isEmpty(); i++) {
             OperatorStep step = allowed.get(random.nextInt(allowed.size()));
             done.add(step);
             nodes.log(() -> "-- " + step);
-            step.way.accept(hands);
-            allServe(step.toString());
-            passes(random.nextInt(8_000));
+            step.action.accept(operator);
+            requireAllServing(step.toString());
+            advance(random.nextInt(8_000));
         }
-        if (nodes.verdicts.isEmpty()) {
+        if (nodes.violations.isEmpty()) {
             drain();
         }
-        return nodes.verdicts;
+        return nodes.violations;
     }
 
     /** Forms the cluster from a static member list, or by joining the first node one by one. */
-    private void begin() {
+    private void formCluster() {
         if (random.nextBoolean()) {
-            nodes.found(VOTERS);
+            nodes.bootstrap(VOTERS);
         } else {
-            boolean asked = random.nextBoolean();
+            boolean joinedByRequest = random.nextBoolean();
             nodes.join(new Begin.Bootstrap());
             for (int i = 1; i < VOTERS; i++) {
                 SimulatedMember m =
-                        nodes.join(asked ? new Begin.AwaitJoin() : new Begin.Join(SimulatedNodes.address(0)));
-                if (asked) {
-                    OperatorHands.request(nodes.members.get(0), Admin.Kind.JOIN, m);
+                        nodes.join(joinedByRequest ? new Begin.AwaitJoin() : new Begin.Join(SimulatedNodes.address(0)));
+                if (joinedByRequest) {
+                    OperatorActions.request(nodes.members.get(0), Admin.Kind.JOIN, m);
                 }
             }
         }
-        allServe("the beginning");
+        requireAllServing("the beginning");
     }
 
     SimulatedMember any() {
@@ -98,24 +98,25 @@ final class OperatorSchedule {
     }
 
     List<String> notReady(SimulatedMember m) {
-        PublishedStatus board = boards.computeIfAbsent(m.core, core -> new PublishedStatus(new CoreStatusSource(core)));
-        if (SimulatedNodes.runs(m)) {
-            board.post(m.now(), true);
+        PublishedStatus published =
+                statuses.computeIfAbsent(m.core, core -> new PublishedStatus(new CoreStatusSource(core)));
+        if (SimulatedNodes.isRunning(m)) {
+            published.publish(m.now(), true);
             m.dirty = true; // the readiness check sends a read request to the leader
         }
-        return board.status().notReady();
+        return published.status().notReady();
     }
 
-    private void allServe(String after) {
+    private void requireAllServing(String after) {
         within("all members ready after " + after, () -> nodes.members.stream().allMatch(this::ready));
         within("completion of the calls made during " + after, () -> clients.waiting() == 0);
         for (SimulatedMember m : nodes.members) {
-            if (nodes.verdicts.isEmpty()) {
+            if (nodes.violations.isEmpty()) {
                 int failed = clients.failed;
                 clients.send(m, QUEUE, 8);
                 within("a response from " + m.name + " after " + after, () -> clients.waiting() == 0);
                 if (clients.failed > failed) {
-                    nodes.wrong("not served: " + m.name + " is ready after " + after + ", and a send fails: "
+                    nodes.reportViolation("not served: " + m.name + " is ready after " + after + ", and a send fails: "
                             + clients.firstFailure);
                 }
             }
@@ -123,50 +124,51 @@ final class OperatorSchedule {
     }
 
     /** Checks that ready members have the same state at the same applied index. */
-    private void requireTheSameOfAll() {
+    private void requireSameState() {
         Map<Long, SimulatedMember> at = new HashMap<>();
         for (SimulatedMember m : nodes.members) {
-            if (trusted[m.slot] && SimulatedNodes.runs(m)) {
+            if (inRotation[m.slot] && SimulatedNodes.isRunning(m)) {
                 SimulatedMember other = at.putIfAbsent(m.core.state().appliedIndex(), m);
                 if (other != null && other.core.state().hash() != m.core.state().hash()) {
-                    nodes.wrong("state: " + other.name + " and " + m.name + " are ready, and differ at entry "
+                    nodes.reportViolation("state: " + other.name + " and " + m.name + " are ready, and differ at entry "
                             + m.core.state().appliedIndex());
                 }
             }
         }
     }
 
-    void within(String what, BooleanSupplier condition) {
-        for (int i = 0; i < PATIENCE_SECONDS * 1_000 / STEP_MILLIS && nodes.verdicts.isEmpty(); i++) {
+    void within(String description, BooleanSupplier condition) {
+        for (int i = 0; i < TIMEOUT_SECONDS * 1_000 / STEP_MILLIS && nodes.violations.isEmpty(); i++) {
             if (condition.getAsBoolean()) {
                 return;
             }
-            pass(random.nextInt(8) == 0);
+            runStep(random.nextInt(8) == 0);
         }
-        if (nodes.verdicts.isEmpty()) {
-            nodes.wrong(NodeSchedule.STUCK + what + " did not happen within " + PATIENCE_SECONDS + " s; "
+        if (nodes.violations.isEmpty()) {
+            nodes.reportViolation(NodeSchedule.STUCK + description + " did not happen within " + TIMEOUT_SECONDS
+                    + " s; "
                     + nodes.members.stream()
                             .map(m -> m.up
-                                    ? notReady(m) + " " + boards.get(m.core).status()
+                                    ? notReady(m) + " " + statuses.get(m.core).status()
                                     : m.name + " is down")
                             .toList());
         }
     }
 
-    void passes(int millis) {
-        for (int i = 0; i < millis / STEP_MILLIS && nodes.verdicts.isEmpty(); i++) {
-            pass(true);
+    void advance(int millis) {
+        for (int i = 0; i < millis / STEP_MILLIS && nodes.violations.isEmpty(); i++) {
+            runStep(true);
         }
     }
 
-    private void pass(boolean busy) {
+    private void runStep(boolean busy) {
         SimulatedMember m = any();
-        if (nodes.now - askedAt >= 1_000 * SimulatedNodes.MILLI) {
-            askedAt = nodes.now;
-            nodes.members.forEach(o -> trusted[o.slot] = ready(o));
-            requireTheSameOfAll();
+        if (nodes.now - probedAt >= 1_000 * SimulatedNodes.MILLI) {
+            probedAt = nodes.now;
+            nodes.members.forEach(o -> inRotation[o.slot] = ready(o));
+            requireSameState();
         }
-        if (open && busy && clients.waiting() < 8 && trusted[m.slot] && SimulatedNodes.runs(m)) {
+        if (open && busy && clients.waiting() < 8 && inRotation[m.slot] && SimulatedNodes.isRunning(m)) {
             if (random.nextInt(3) > 0) {
                 clients.send(m, QUEUE, random.nextInt(100));
             } else {
@@ -174,23 +176,23 @@ final class OperatorSchedule {
             }
         }
         nodes.advance(STEP_MILLIS);
-        delivery.all();
+        delivery.deliverAll();
         if (open) {
-            advice.heed();
+            advice.follow();
         }
-        clients.settle();
+        clients.processResults();
     }
 
     private void drain() {
-        for (int i = 0; i < 1_000 && nodes.verdicts.isEmpty(); i++) {
-            SimulatedMember leader = nodes.serving();
-            if (leader != null && leader.core.stored.all().stream().allMatch(q -> q.depth() == 0)) {
+        for (int i = 0; i < 1_000 && nodes.violations.isEmpty(); i++) {
+            SimulatedMember leader = nodes.servingLeader();
+            if (leader != null && leader.core.stateWatcher.all().stream().allMatch(q -> q.depth() == 0)) {
                 clients.requireNothingLost();
                 return;
             }
             clients.take(any(), QUEUE, 100);
             within("a response to a take", () -> clients.waiting() == 0);
         }
-        nodes.wrong(NodeSchedule.STUCK + "the queue cannot be emptied");
+        nodes.reportViolation(NodeSchedule.STUCK + "the queue cannot be emptied");
     }
 }

@@ -19,23 +19,23 @@ class OperatorSimulationTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneKindOfStepAgainAndAgain(OperatorStep step) {
-        costsNothingMoreThanIsSaid(List.of(step), Math.max(1, SCHEDULES / 20));
+    void eachStepRepeated(OperatorStep step) {
+        assertNoViolations(List.of(step), Math.max(1, SCHEDULES / 20));
     }
 
     @Test
     void allStepsInAnyOrder() {
-        costsNothingMoreThanIsSaid(List.of(OperatorStep.values()), SCHEDULES);
+        assertNoViolations(List.of(OperatorStep.values()), SCHEDULES);
     }
 
     /** The backups have the addresses from before the swap, and the member without a backup has none. */
     @Test
-    void aMajorityIsRestoredAfterAddressesWereExchanged() {
-        costsNothingMoreThanIsSaid(List.of(OperatorStep.EXCHANGE_ADDRESSES, OperatorStep.RESTORE_MAJORITY), SCHEDULES);
+    void majorityIsRestoredAfterAddressSwap() {
+        assertNoViolations(List.of(OperatorStep.EXCHANGE_ADDRESSES, OperatorStep.RESTORE_MAJORITY), SCHEDULES);
     }
 
-    private static void costsNothingMoreThanIsSaid(List<OperatorStep> steps, int schedules) {
-        try (var silent = new SilentProduct()) {
+    private static void assertNoViolations(List<OperatorStep> steps, int schedules) {
+        try (var silent = new SuppressedLogging()) {
             for (long seed = FIRST_SEED; seed < FIRST_SEED + schedules; seed++) {
                 OperatorSchedule schedule = new OperatorSchedule(seed);
                 assertThat(schedule.run(steps))

@@ -17,28 +17,29 @@ import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A rolling restart relies on readiness to decide when to stop the next member. */
 class ReadinessTest {
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
 
     private ReplicaCore voter() {
         ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-        Entry members = LoneCore.voters(2);
-        node.hears(core, new AppendRequest(1, 0, 0, 2, 0, List.of(LoneCore.configuration(1, false), members)));
+        Entry members = IsolatedCore.voters(2);
+        node.receiveFromLeader(
+                core, new AppendRequest(1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), members)));
         return core;
     }
 
     /** Returns the ID of the last read request that this member sent to its leader. */
-    private long question(ReplicaCore core) {
-        node.pass(core, 20);
-        return node.said.stream()
+    private long lastReadId(ReplicaCore core) {
+        node.advance(core, 20);
+        return node.sentMessages.stream()
                 .filter(PeerMessage.Consensus.class::isInstance)
-                .map(said -> ((PeerMessage.Consensus) said).envelope().message())
+                .map(sent -> ((PeerMessage.Consensus) sent).envelope().message())
                 .filter(ReadRequest.class::isInstance)
                 .mapToLong(request -> ((ReadRequest) request).readId())
                 .reduce((before, last) -> last)
@@ -46,113 +47,113 @@ class ReadinessTest {
     }
 
     @Test
-    void whoHearsALeaderThatAnswersNothingIsNotReady() {
+    void notReadyIfLeaderOnlySendsHeartbeats() {
         ReplicaCore core = voter();
-        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
-        board.post(node.now, true);
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
         for (int beat = 1; beat < 30; beat++) {
-            node.pass(core, 200);
-            node.hears(core, new Heartbeat(1, beat, 2, 0));
-            board.post(node.now, true);
+            node.advance(core, 200);
+            node.receiveFromLeader(core, new Heartbeat(1, beat, 2, 0));
+            published.publish(node.now, true);
         }
-        assertThat(board.status().notReady())
+        assertThat(published.status().notReady())
                 .containsExactly(
                         "the leader sends heartbeats, but does not respond to this node's requests: it is unreachable at its address");
-        node.hears(core, new ReadResponse(1, question(core), 2));
-        assertThat(board.status().ready()).isTrue();
+        node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 2));
+        assertThat(published.status().ready()).isTrue();
     }
 
     /** The operator learns which node is missing and at which address it is expected. */
     @Test
-    void aNodeThatWaitsForTheOthersNamesThem() {
+    void bootstrappingNodeNamesMissingPeers() {
         ReplicaCore core =
                 node.start(new Begin.Members(List.of("node01=app1:3001", "node02=app2:3001", "node03=app3:3001")));
-        node.pass(core, 2_000);
+        node.advance(core, 2_000);
         assertThat(node.status(core).notReady())
                 .containsExactly("in no cluster yet: waiting for node01 at app1:3001, node03 at app3:3001");
-        node.receives(core, new HelloAnswer("node01", "app1:3001", "", null, false, "", "", "app1:3001"));
+        node.receive(core, new HelloResponse("node01", "app1:3001", "", null, false, "", "", "app1:3001"));
         assertThat(node.status(core).notReady()).containsExactly("in no cluster yet: waiting for node03 at app3:3001");
-        node.receives(core, new HelloAnswer("node03", "app3:3001", "", null, false, "", "", "app3:3001"));
+        node.receive(core, new HelloResponse("node03", "app3:3001", "", null, false, "", "", "app3:3001"));
         assertThat(node.status(core).notReady())
                 .containsExactly("in no cluster yet: waiting for node01 at app1:3001 to bootstrap it, which needs a "
                         + "response from each node");
     }
 
     @Test
-    void whoLacksWhatTheLeaderHasCommittedIsNotReady() {
+    void notReadyUntilCaughtUp() {
         ReplicaCore core = voter();
-        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
-        board.post(node.now, true);
-        node.hears(core, new ReadResponse(1, question(core), 5));
-        node.hears(core, new Heartbeat(1, 1, 5, 0));
-        board.post(node.now, true);
-        assertThat(board.status().notReady()).containsExactly("catching up: applied 2 of 5");
-        assertThat(board.status().figures())
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        node.receiveFromLeader(core, new ReadResponse(1, lastReadId(core), 5));
+        node.receiveFromLeader(core, new Heartbeat(1, 1, 5, 0));
+        published.publish(node.now, true);
+        assertThat(published.status().notReady()).containsExactly("catching up: applied 2 of 5");
+        assertThat(published.status().figures())
                 .containsEntry(NodeFigure.VOTERS.key(), 2.0)
                 .containsEntry(NodeFigure.VOTERS_REACHABLE.key(), 2.0)
                 .containsEntry(NodeFigure.REMOVED.key(), 0.0)
                 .containsEntry(NodeFigure.TRANSFERS.key(), 0.0);
-        List<Entry> missing = List.of(LoneCore.voters(3), LoneCore.voters(4), LoneCore.voters(5));
-        node.hears(core, new AppendRequest(1, 2, 1, 5, 0, missing));
-        board.post(node.now, true);
-        assertThat(board.status().ready()).isTrue();
+        List<Entry> missing = List.of(IsolatedCore.voters(3), IsolatedCore.voters(4), IsolatedCore.voters(5));
+        node.receiveFromLeader(core, new AppendRequest(1, 2, 1, 5, 0, missing));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
     }
 
     @Test
-    void aLeaderThatStandsStillSaysSoAndThatItLeadsNoMore() {
+    void stalledLeaderReportsStallAndNoLeadership() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
-        node.pass(core, 2_000);
-        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
-        board.post(node.now, true);
-        assertThat(board.status().ready()).isTrue();
-        node.now += 4_000 * LoneCore.MILLI;
-        NodeStatus status = board.status();
+        node.advance(core, 2_000);
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
+        node.now += 4_000 * IsolatedCore.MILLI;
+        NodeStatus status = published.status();
         assertThat(status.notReady().toString()).contains("stalled for 4s");
         assertThat(status.role()).isEqualTo(Role.CANDIDATE);
         assertThat(status.leaderId()).isNull();
         assertThat(status.figures()).containsEntry(NodeFigure.STATUS_AGE_MILLIS.key(), 4_000.0);
-        node.pass(core, 20);
-        board.post(node.now, true);
-        assertThat(board.status().ready()).isTrue();
+        node.advance(core, 20);
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
     }
 
     @Test
-    void whoseDiskDoesNotAnswerIsNotReady() {
+    void notReadyWhileFsyncHangs() {
         ReplicaCore core = node.start(new Begin.Bootstrap());
-        node.pass(core, 2_000);
-        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
+        node.advance(core, 2_000);
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
         core.fsyncLatency.begin(node.now);
-        node.pass(core, 4_000);
-        board.post(node.now, true);
-        assertThat(board.status().notReady())
+        node.advance(core, 4_000);
+        published.publish(node.now, true);
+        assertThat(published.status().notReady())
                 .containsExactly("the disk is not responding: an fsync has taken 4s so far");
-        assertThat(board.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
+        assertThat(published.status().figures()).containsEntry(NodeFigure.FSYNC_RUNNING_MILLIS.key(), 4_000.0);
         core.fsyncLatency.end(node.now);
-        assertThat(board.status().ready()).isTrue();
+        assertThat(published.status().ready()).isTrue();
     }
 
     /** The followers respond, but their disks are stalled. */
     @Test
-    void aLeaderThatCommitsNothingSaysSoAndThatItLeadsNoMore() {
+    void leaderThatCannotCommitReportsNoLeadership() {
         ReplicaCore core = voter();
-        node.pass(core, 5_000);
+        node.advance(core, 5_000);
         long term = core.consensus.term();
-        node.hears(core, new PreVoteResponse(term, term + 1, true));
+        node.receiveFromLeader(core, new PreVoteResponse(term, term + 1, true));
         term = core.consensus.term();
-        node.hears(core, new VoteResponse(term, true));
-        node.hears(core, new AppendResponse(term, 3, 3));
-        PublishedStatus board = new PublishedStatus(new CoreStatusSource(core));
-        board.post(node.now, true);
-        assertThat(board.status().ready()).isTrue();
+        node.receiveFromLeader(core, new VoteResponse(term, true));
+        node.receiveFromLeader(core, new AppendResponse(term, 3, 3));
+        PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
+        published.publish(node.now, true);
+        assertThat(published.status().ready()).isTrue();
 
         core.consensus.propose(new byte[10], node.now);
         for (int beat = 0; beat < 40; beat++) {
-            node.pass(core, 100);
-            node.hears(core, new HeartbeatResponse(term, 1, 3, 3));
-            board.post(node.now, true);
+            node.advance(core, 100);
+            node.receiveFromLeader(core, new HeartbeatResponse(term, 1, 3, 3));
+            published.publish(node.now, true);
         }
         assertThat(core.consensus.role()).isEqualTo(RaftRole.LEADER);
-        assertThat(board.status().notReady().toString()).contains("leader, but nothing was committed for ");
-        assertThat(board.status().leaderId()).isNull();
+        assertThat(published.status().notReady().toString()).contains("leader, but nothing was committed for ");
+        assertThat(published.status().leaderId()).isNull();
     }
 }

@@ -12,11 +12,10 @@ public final class ReplicaProofs {
         return Proof.of("ClientSessionTest." + method, check);
     }
 
-    /** Pins the wire format. RoomsTest keeps Java serialization out of all packages. */
+    /** Pins the wire format. ArchitectureTest keeps Java serialization out of all packages. */
     private static Proof pinned() {
         return Proof.of(
-                "PeerCodecTest.theBytesOfEachMessageStayWhatTheyAre",
-                () -> new PeerCodecTest().theBytesOfEachMessageStayWhatTheyAre());
+                "PeerCodecTest.encodingsMatchGoldenBytes", () -> new PeerCodecTest().encodingsMatchGoldenBytes());
     }
 
     /** Returns the tests for the row. */
@@ -25,31 +24,30 @@ public final class ReplicaProofs {
             case "S1" ->
                 List.of(
                         session(
-                                "whatIsUnderWayIsSentAgainInItsOrder",
-                                () -> new ClientSessionTest().whatIsUnderWayIsSentAgainInItsOrder()),
+                                "inFlightBatchesAreResentInOrder",
+                                () -> new ClientSessionTest().inFlightBatchesAreResentInOrder()),
                         Proof.of(
-                                "ForwardedBatchesTest.eachMembersBatchesAreAppendedOnceAndInTheirOrder",
-                                () -> new ForwardedBatchesTest().eachMembersBatchesAreAppendedOnceAndInTheirOrder()),
+                                "ForwardedBatchesTest.batchesAreAppendedOnceInOrder",
+                                () -> new ForwardedBatchesTest().batchesAreAppendedOnceInOrder()),
                         Proof.of(
-                                "ForwardedBatchesTest.theStateKnowsWhatEarlierTermsApplied",
-                                () -> new ForwardedBatchesTest().theStateKnowsWhatEarlierTermsApplied()));
+                                "ForwardedBatchesTest.batchesAppliedInEarlierTermsAreDeduplicated",
+                                () -> new ForwardedBatchesTest().batchesAppliedInEarlierTermsAreDeduplicated()));
             case "S2" ->
                 List.of(
                         session(
-                                "aCommandThatLeftHasAnUnknownOutcomeAndItsLateAnswerIsTold",
-                                () -> new ClientSessionTest()
-                                        .aCommandThatLeftHasAnUnknownOutcomeAndItsLateAnswerIsTold()),
+                                "sentCommandHasUnknownOutcomeAndReportsLateResult",
+                                () -> new ClientSessionTest().sentCommandHasUnknownOutcomeAndReportsLateResult()),
                         session(
-                                "theEndTellsEachCallerWhatIsKnown",
-                                () -> new ClientSessionTest().theEndTellsEachCallerWhatIsKnown()));
+                                "closeReportsKnownOutcomeToEachCaller",
+                                () -> new ClientSessionTest().closeReportsKnownOutcomeToEachCaller()));
             case "S3" ->
                 List.of(
                         session(
-                                "tooMuchIsRefusedBeforeAnythingIsKept",
-                                () -> new ClientSessionTest().tooMuchIsRefusedBeforeAnythingIsKept()),
+                                "excessCallsAreRejectedBeforeQueuing",
+                                () -> new ClientSessionTest().excessCallsAreRejectedBeforeQueuing()),
                         session(
-                                "aCommandThatNeverLeftIsSurelyNotApplied",
-                                () -> new ClientSessionTest().aCommandThatNeverLeftIsSurelyNotApplied()));
+                                "unsentCommandFailsAsNotApplied",
+                                () -> new ClientSessionTest().unsentCommandFailsAsNotApplied()));
             case "S4" -> List.of(pinned());
             case "S9" ->
                 List.of(

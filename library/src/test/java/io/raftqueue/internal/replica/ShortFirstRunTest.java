@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.log.ClockCheckpoint;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -12,17 +12,17 @@ import org.junit.jupiter.api.Test;
  */
 class ShortFirstRunTest {
     @Test
-    void theClocksAreNotedAtItsEnd() {
-        var node = new LoneCore();
+    void clockCheckpointIsWrittenOnClose() {
+        var node = new IsolatedCore();
         ReplicaCore core = node.start(new Begin.Standalone());
         for (int i = 0; i < 100 && !core.ready(); i++) {
-            node.pass(core, 20);
-            node.disk();
+            node.advance(core, 20);
+            node.runDiskTasks();
             node.endOfBatch(core);
         }
 
         assertThat(core.ready()).isTrue();
         core.wallClock.close();
-        assertThat(core.wallClock.latest()).isNotNull().matches(ClockNote::shared);
+        assertThat(core.wallClock.latest()).isNotNull().matches(ClockCheckpoint::shared);
     }
 }

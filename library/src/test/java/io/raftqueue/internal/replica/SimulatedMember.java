@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * One member of a {@link SimulatedNodes} cluster: the real core, state machine, sessions and log, on a simulated disk
  * with a drifting clock. Tasks that run on other threads in production are queued here until the schedule runs them.
  */
-final class SimulatedMember extends SilentEvents {
+final class SimulatedMember extends NoOpEvents {
     static final LogOptions SMALL_LOG = LogOptions.defaults()
             .withSegmentBytes(4096)
             .withTailCacheBytes(2048)
@@ -47,7 +47,7 @@ final class SimulatedMember extends SilentEvents {
     private @Nullable Runnable force;
 
     private long forcedAt;
-    private long forceTakes;
+    private long forceNanos;
     SimulatedDisk disk = new SimulatedDisk();
     ReplicaCore core;
     /** Called with the name of each queue that received messages. */
@@ -61,14 +61,14 @@ final class SimulatedMember extends SilentEvents {
 
     boolean up;
     /** Whether the data directory has been opened before. */
-    private boolean begun;
+    private boolean startedBefore;
 
     boolean paused;
     /** Whether the member has stopped permanently. */
     boolean stopped;
 
     /** The time until which the Raft thread is blocked on the disk. */
-    long heldUntil;
+    long blockedUntil;
     /** The time at which background disk tasks can resume. */
     long diskBusyUntil;
 
@@ -83,7 +83,7 @@ final class SimulatedMember extends SilentEvents {
 
     double clockRate = 1;
     /** How far the wall clock is ahead of the true time, in milliseconds. */
-    long wallError;
+    long wallClockOffset;
 
     private long clock;
     private long clockAt;
@@ -100,7 +100,7 @@ final class SimulatedMember extends SilentEvents {
     }
 
     UUID incarnation() {
-        return core.world.self().incarnation();
+        return core.env.self().incarnation();
     }
 
     boolean leads() {
@@ -126,7 +126,7 @@ final class SimulatedMember extends SilentEvents {
 
     private long wallMillis() {
         atStep.accept(BatchStep.READ_WALL_CLOCK);
-        return now() / SimulatedNodes.MILLI + wallError;
+        return now() / SimulatedNodes.MILLI + wallClockOffset;
     }
 
     private void send(String to, PeerMessage.Envelope message) {
@@ -147,18 +147,19 @@ final class SimulatedMember extends SilentEvents {
     }
 
     void start() {
-        Supplier<UUID> uuids = begun && !nodes.livesDiffer ? () -> new UUID(0, 0) : nodes::uuid;
+        Supplier<UUID> uuids = startedBefore && !nodes.uniqueSessions ? () -> new UUID(0, 0) : nodes::uuid;
         directory = DataDirectory.open(disk, name, nodes.identityByName ? () -> new UUID(0xB0B, slot) : uuids);
-        log = directory.openLog(nodes.logOptions.withFsync(nodes.forces), this::body, diskTasks::add);
+        log = directory.openLog(nodes.logOptions.withFsync(nodes.fsync), this::body, diskTasks::add);
         core = new ReplicaCore(
                 new Environment(
                         new LocalNode(directory.identity(), "./" + name, address, "", begin, directory::adoptCluster),
-                        nodes.options.startedAt(Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallError)),
+                        nodes.options.startedAt(
+                                Instant.ofEpochMilli(nodes.now / SimulatedNodes.MILLI + wallClockOffset)),
                         log,
                         this::send,
                         Runnable::run,
                         diskTasks::add,
-                        nodes.forcesApart ? this::force : Runnable::run,
+                        nodes.asyncFsync ? this::force : Runnable::run,
                         encodings::add,
                         raftTasks::add,
                         new SplittableRandom(nodes.random.nextLong()),
@@ -167,9 +168,9 @@ final class SimulatedMember extends SilentEvents {
                         this::wallMillis,
                         this,
                         new HeapBudget(1L << 40)),
-                nodes.rulebook);
+                nodes.consensusFactory);
         up = true;
-        begun = true;
+        startedBefore = true;
         paused = false;
         compared = log.snapshotIndex();
         comparedState = 0;
@@ -205,7 +206,7 @@ final class SimulatedMember extends SilentEvents {
     /** Crashes the member and discards its data directory. */
     void wipe() {
         crash(true);
-        begun = false;
+        startedBefore = false;
         stopped = false;
         disk = new SimulatedDisk();
         nodes.log(() -> name + " lost its directory");
@@ -227,8 +228,8 @@ final class SimulatedMember extends SilentEvents {
                 dirty = false;
                 do {
                     step(BatchStep.END_OF_BATCH, core::endOfBatch);
-                } while (core.behind());
-                heldUntil = nodes.now + disk.waited();
+                } while (core.hasBacklog());
+                blockedUntil = nodes.now + disk.drainFsyncNanos();
                 nodes.compare(this);
             }
             // Sometimes the fsync is still in progress when the next messages arrive.
@@ -238,27 +239,27 @@ final class SimulatedMember extends SilentEvents {
     /** Schedules an fsync that takes as long as the previous one. */
     private void force(Runnable task) {
         force = task;
-        forcedAt = nodes.now + forceTakes;
+        forcedAt = nodes.now + forceNanos;
     }
 
     private boolean endForce() {
-        Runnable ending = force;
-        if (ending == null || nodes.now < forcedAt) {
+        Runnable pending = force;
+        if (pending == null || nodes.now < forcedAt) {
             return false;
         }
         force = null;
-        ending.run();
-        forceTakes = disk.waited();
+        pending.run();
+        forceNanos = disk.drainFsyncNanos();
         return true;
     }
 
-    void submit(Command command, CompletableFuture<Result> caller, long patienceNanos) {
-        submit(command, caller, late -> {}, patienceNanos);
+    void submit(Command command, CompletableFuture<Result> caller, long timeoutNanos) {
+        submit(command, caller, late -> {}, timeoutNanos);
     }
 
-    void submit(Command command, CompletableFuture<Result> caller, Consumer<Result> late, long patienceNanos) {
-        Submission call = new Submission(command, caller, late, now() + patienceNanos, now());
-        if (core.calls.enter(call)) {
+    void submit(Command command, CompletableFuture<Result> caller, Consumer<Result> late, long timeoutNanos) {
+        Submission call = new Submission(command, caller, late, now() + timeoutNanos, now());
+        if (core.calls.admit(call)) {
             core.session.add(call);
         }
         dirty = true;
@@ -269,18 +270,18 @@ final class SimulatedMember extends SilentEvents {
         raftTasks.add(() -> submit(command, caller, timeoutNanos));
     }
 
-    void read(CompletableFuture<Void> caller, long patienceNanos) {
-        OpenCall<Void> call = OpenCall.read(caller, now() + patienceNanos, now());
-        if (core.calls.enter(call)) {
+    void read(CompletableFuture<Void> caller, long timeoutNanos) {
+        OpenCall<Void> call = OpenCall.read(caller, now() + timeoutNanos, now());
+        if (core.calls.admit(call)) {
             core.reads.add(call);
         }
         dirty = true;
     }
 
     void tick() {
-        core.calls.tick(now(), this::situation);
+        core.calls.tick(now(), this::describeNode);
         step(BatchStep.TICK, core::tick);
-        nodes.interferes.accept(this);
+        nodes.onTick.accept(this);
         dirty = true;
         flush();
     }
@@ -302,7 +303,7 @@ final class SimulatedMember extends SilentEvents {
             } catch (OutOfMemoryError e) {
                 nodes.log(() -> name + " runs out of memory in a disk task");
             }
-            diskBusyUntil = nodes.now + disk.waited();
+            diskBusyUntil = nodes.now + disk.drainFsyncNanos();
             dirty = true;
         }
     }
@@ -318,12 +319,12 @@ final class SimulatedMember extends SilentEvents {
     @Override
     public void leaderChanged(@Nullable String leaderId, long term) {
         if (!nodes.sessions) {
-            raftTasks.add(() -> core.session.fenced(core.session.epoch(), now()));
+            raftTasks.add(() -> core.session.onFenced(core.session.epoch(), now()));
         }
     }
 
     @Override
-    public void arrived(String queue) {
+    public void messagesAvailable(String queue) {
         arrivals.accept(queue);
     }
 

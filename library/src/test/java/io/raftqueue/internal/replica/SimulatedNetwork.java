@@ -9,9 +9,9 @@ import java.util.Arrays;
 /** The links between the members of a {@link SimulatedNodes} cluster, each an ordered queue of in-flight messages. */
 final class SimulatedNetwork {
     private static final int SLOTS = SimulatedNodes.SLOTS;
-    private static final int CODED = 32;
+    private static final int CODEC_INTERVAL = 32;
 
-    private record Frame(PeerMessage.Envelope message, long arrives) {}
+    private record Frame(PeerMessage.Envelope message, long arrivalTime) {}
 
     private final SimulatedNodes nodes;
     private final ArrayDeque<Frame>[][] links;
@@ -30,7 +30,7 @@ final class SimulatedNetwork {
 
     long oneWayNanos;
     /** Mutant switch: if false, heartbeats queue behind bulk data. */
-    boolean dataApart = true;
+    boolean separateBulkChannel = true;
 
     @SuppressWarnings({"unchecked", "rawtypes"})
     SimulatedNetwork(SimulatedNodes nodes) {
@@ -55,8 +55,8 @@ final class SimulatedNetwork {
         if (bytesPerSecond > 0) {
             sendBytes(from, to, message);
         } else {
-            boolean coded = sent % CODED == 0;
-            again(from, to, coded ? PeerCodec.decode(PeerCodec.encode(message)) : message);
+            boolean coded = sent % CODEC_INTERVAL == 0;
+            enqueueMessage(from, to, coded ? PeerCodec.decode(PeerCodec.encode(message)) : message);
         }
     }
 
@@ -68,7 +68,7 @@ final class SimulatedNetwork {
         }
         queued[from][to] += bytes;
         sentBytes[from] += bytes;
-        long[] busy = busyUntil[dataApart && !message.message().isBulk() ? 1 : 0];
+        long[] busy = busyUntil[separateBulkChannel && !message.message().isBulk() ? 1 : 0];
         busy[from] = Math.max(busy[from], nodes.now) + bytes * 1_000_000_000L / bytesPerSecond;
         enqueue(links[from][to], new Frame(message, busy[from] + oneWayNanos));
     }
@@ -76,7 +76,7 @@ final class SimulatedNetwork {
     /** Inserts the frame by arrival time, so control messages overtake bulk data. */
     private static void enqueue(ArrayDeque<Frame> link, Frame frame) {
         ArrayDeque<Frame> later = new ArrayDeque<>();
-        while (!link.isEmpty() && link.getLast().arrives > frame.arrives) {
+        while (!link.isEmpty() && link.getLast().arrivalTime > frame.arrivalTime) {
             later.push(link.removeLast());
         }
         link.add(frame);
@@ -95,7 +95,7 @@ final class SimulatedNetwork {
 
     boolean pending(int from, int to) {
         Frame next = links[from][to].peek();
-        return next != null && next.arrives <= nodes.now;
+        return next != null && next.arrivalTime <= nodes.now;
     }
 
     PeerMessage.Envelope poll(int from, int to, boolean newest) {
@@ -106,7 +106,7 @@ final class SimulatedNetwork {
         return frame.message;
     }
 
-    void again(int from, int to, PeerMessage.Envelope message) {
+    void enqueueMessage(int from, int to, PeerMessage.Envelope message) {
         links[from][to].add(new Frame(message, nodes.now + oneWayNanos));
     }
 

@@ -47,54 +47,54 @@ final class SimulatedNodes {
     final NodeClients clients = new NodeClients(this);
     /** The clients of the other queues, or null if there are none. */
     @Nullable
-    LoadClients others;
+    LoadClients loadClients;
 
     /** The workers that lease messages, or null if there are none. */
     @Nullable
     NodeWorkers workers;
 
-    final List<String> verdicts = new ArrayList<>();
+    final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
     final SimulatedNetwork network = new SimulatedNetwork(this);
     boolean tracing;
     ConsensusOptions options = OPTIONS;
     LogOptions logOptions = SimulatedMember.SMALL_LOG;
     /** Mutant switch: if false, writes are acknowledged before they are durable. */
-    boolean forces = true;
+    boolean fsync = true;
     /** Mutant switch: if false, commands that are resent after a failover are not deduplicated. */
     boolean sessions = true;
     /** Mutant switch: if true, a wiped member comes back with its old incarnation. */
     boolean identityByName;
     /** Mutant switch: if false, a restored directory reuses the sessions of its earlier run. */
-    boolean livesDiffer = true;
+    boolean uniqueSessions = true;
     /** Mutant hook that corrupts the history passed to the checkers. */
-    UnaryOperator<List<NodeClients.Out>> planted = UnaryOperator.identity();
+    UnaryOperator<List<NodeClients.TakenMessage>> historyMutation = UnaryOperator.identity();
 
     /** Mutant switch: if false, a slow fsync blocks the Raft thread. */
-    boolean forcesApart = true;
+    boolean asyncFsync = true;
     /** Mutant switch: if false, members respond to their own read requests instead of sending them to the leader. */
-    boolean asksLeader = true;
+    boolean forwardsReads = true;
     /** Mutant switch: if false, a stalled member keeps reporting its last status as current. */
     boolean statusAges = true;
     /** Mutant hook that is called on each tick of a member. */
-    Consumer<SimulatedMember> interferes = m -> {};
+    Consumer<SimulatedMember> onTick = m -> {};
     /** Intercepts each message that is sent. Returning null drops it. */
-    UnaryOperator<PeerMessage.@Nullable Envelope> carries = UnaryOperator.identity();
+    UnaryOperator<PeerMessage.@Nullable Envelope> interceptor = UnaryOperator.identity();
 
-    ReplicaCore.Rulebook rulebook = Consensus::new;
+    ReplicaCore.ConsensusFactory consensusFactory = Consensus::new;
     /** Whether wiped members may temporarily form a separate cluster. Only members of the first cluster are checked. */
-    boolean mayBeginAnew;
+    boolean allowsSecondCluster;
 
     private @Nullable UUID firstCluster;
     /**
      * Whether a member that stops on a broken internal invariant is tolerated, so that the checks continue with the
      * others.
      */
-    boolean survivesStops;
+    boolean toleratesStops;
     /** The internal invariant failures that made members stop. */
     final List<String> stops = new ArrayList<>();
 
-    final Set<Happening> happened = EnumSet.noneOf(Happening.class);
+    final Set<CoverageEvent> coverage = EnumSet.noneOf(CoverageEvent.class);
 
     long now;
     private final Map<Long, UUID> leaderOfTerm = new HashMap<>();
@@ -104,8 +104,8 @@ final class SimulatedNodes {
         random = new NodeRandom(seed);
     }
 
-    static boolean runs(SimulatedMember m) {
-        return m.up && !m.paused && m.nodes.now >= m.heldUntil;
+    static boolean isRunning(SimulatedMember m) {
+        return m.up && !m.paused && m.nodes.now >= m.blockedUntil;
     }
 
     static String address(int slot) {
@@ -116,7 +116,7 @@ final class SimulatedNodes {
         return new UUID(0xA11, nextUuid++);
     }
 
-    void found(int voters) {
+    void bootstrap(int voters) {
         List<String> fixed = new ArrayList<>();
         for (int i = 0; i < voters; i++) {
             fixed.add("node" + i + "=" + address(i));
@@ -129,9 +129,9 @@ final class SimulatedNodes {
 
     /** Returns a leader that is serving, or null if there is none. */
     @Nullable
-    SimulatedMember serving() {
+    SimulatedMember servingLeader() {
         for (SimulatedMember m : members) {
-            if (runs(m) && m.leads() && m.core.ready()) {
+            if (isRunning(m) && m.leads() && m.core.ready()) {
                 return m;
             }
         }
@@ -151,7 +151,7 @@ final class SimulatedNodes {
         } catch (OutOfMemoryError e) {
             m.crash(false);
         } catch (RuntimeException e) {
-            stopped(m, e);
+            onStopped(m, e);
         }
     }
 
@@ -173,9 +173,9 @@ final class SimulatedNodes {
         }
     }
 
-    void wrong(String violation) {
-        if (verdicts.size() < 10) {
-            verdicts.add(violation);
+    void reportViolation(String violation) {
+        if (violations.size() < 10) {
+            violations.add(violation);
             log(() -> "WRONG: " + violation);
         }
     }
@@ -193,7 +193,7 @@ final class SimulatedNodes {
     private boolean isOfFirstCluster(SimulatedMember m) {
         UUID cluster = m.core.membership.cluster().id();
         firstCluster = firstCluster == null ? cluster : firstCluster;
-        return !mayBeginAnew || cluster == null || cluster.equals(firstCluster);
+        return !allowsSecondCluster || cluster == null || cluster.equals(firstCluster);
     }
 
     /** Checks the entries that the member has committed since the last call. */
@@ -216,21 +216,21 @@ final class SimulatedNodes {
         }
         UUID other = leaderOfTerm.putIfAbsent(term, m.incarnation());
         if (other != null) {
-            wrong("election safety: " + m.name + " leads term " + term + ", and so does " + other);
+            reportViolation("election safety: " + m.name + " leads term " + term + ", and so does " + other);
         }
         int size = committed.size();
-        long there = size == 0 || committed.termAt(size) >= term ? -1 : m.core.log.termAt(size);
+        long termInLog = size == 0 || committed.termAt(size) >= term ? -1 : m.core.log.termAt(size);
         if (size > 0
                 && committed.termAt(size) < term
-                && (m.core.log.lastIndex() < size || (there != -1 && there != committed.termAt(size)))) {
-            wrong("leader completeness: " + m.name + " leads term " + term + " without entry " + size
+                && (m.core.log.lastIndex() < size || (termInLog != -1 && termInLog != committed.termAt(size)))) {
+            reportViolation("leader completeness: " + m.name + " leads term " + term + " without entry " + size
                     + ", which is committed");
         }
         for (SimulatedMember o : members) {
             if (o.up
                     && o.core.log.lastIndex() > Math.max(1, committed.size())
                     && o.core.log.termAt(o.core.log.lastIndex()) < term) {
-                happened.add(Happening.TAIL_AT_ELECTION);
+                coverage.add(CoverageEvent.TAIL_AT_ELECTION);
                 return;
             }
         }
@@ -238,15 +238,15 @@ final class SimulatedNodes {
 
     void send(SimulatedMember from, String to, PeerMessage.Envelope message) {
         log(() -> from.name + " -> " + to + " " + brief(message.message()));
-        if (!asksLeader
+        if (!forwardsReads
                 && message.message() instanceof PeerMessage.Consensus c
-                && c.envelope().message() instanceof ReadRequest question) {
-            from.raftTasks.add(() -> answerItself(from, to, c.envelope(), question));
+                && c.envelope().message() instanceof ReadRequest request) {
+            from.raftTasks.add(() -> respondLocally(from, to, c.envelope(), request));
             return;
         }
         for (SimulatedMember m : members) {
             if (m.address.equals(to)) {
-                PeerMessage.Envelope carried = carries.apply(message);
+                PeerMessage.Envelope carried = interceptor.apply(message);
                 if (carried != null) {
                     network.send(from.slot, m.slot, carried);
                 }
@@ -255,14 +255,20 @@ final class SimulatedNodes {
         }
     }
 
-    private static void answerItself(SimulatedMember m, String leader, Envelope asked, ReadRequest question) {
-        Envelope answer = new Envelope(
-                asked.clusterId(),
-                asked.to(),
-                asked.from(),
-                new ReadResponse(question.term(), question.readId(), m.core.consensus.commitIndex()));
+    private static void respondLocally(
+            SimulatedMember m, String leader, Envelope requestEnvelope, ReadRequest request) {
+        Envelope response = new Envelope(
+                requestEnvelope.clusterId(),
+                requestEnvelope.to(),
+                requestEnvelope.from(),
+                new ReadResponse(request.term(), request.readId(), m.core.consensus.commitIndex()));
         m.receive(new PeerMessage.Envelope(
-                asked.clusterId(), asked.to(), "itself", leader, asked.from(), new PeerMessage.Consensus(answer)));
+                requestEnvelope.clusterId(),
+                requestEnvelope.to(),
+                "itself",
+                leader,
+                requestEnvelope.from(),
+                new PeerMessage.Consensus(response)));
     }
 
     /** Silently drops all traffic to and from the member. */
@@ -287,13 +293,13 @@ final class SimulatedNodes {
                 }
             }
         } catch (SimulatedDisk.PowerCut cut) {
-            happened.add(Happening.POWER_CUT_IN_A_WRITE);
+            coverage.add(CoverageEvent.POWER_CUT_IN_A_WRITE);
             crash(m, true);
         } catch (OutOfMemoryError e) {
             log(() -> m.name + " runs out of memory");
             crash(m, false);
         } catch (RuntimeException e) {
-            stopped(m, e);
+            onStopped(m, e);
         }
     }
 
@@ -302,63 +308,63 @@ final class SimulatedNodes {
      * checkers. After a disk error the process exits as intended, and the page cache keeps writes that the disk may
      * lack.
      */
-    private void stopped(SimulatedMember m, RuntimeException why) {
-        if (why instanceof LogFailedException
-                && "Input/output error".equals(why.getCause().getMessage())) {
-            happened.add(Happening.DISK_ERROR);
+    private void onStopped(SimulatedMember m, RuntimeException cause) {
+        if (cause instanceof LogFailedException
+                && "Input/output error".equals(cause.getCause().getMessage())) {
+            coverage.add(CoverageEvent.DISK_ERROR);
             crash(m, false);
             return;
         }
-        stops.add(m.name + ": " + why);
-        log(() -> m.name + " stops: " + why + " " + Arrays.toString(why.getStackTrace()));
-        if (survivesStops) {
+        stops.add(m.name + ": " + cause);
+        log(() -> m.name + " stops: " + cause + " " + Arrays.toString(cause.getStackTrace()));
+        if (toleratesStops) {
             crash(m, false);
             m.stopped = true;
         } else {
-            wrong("a member stopped: " + m.name + ": " + why);
+            reportViolation("a member stopped: " + m.name + ": " + cause);
         }
     }
 
     void advance(long millis) {
         now += millis * MILLI;
         for (SimulatedMember m : List.copyOf(members)) {
-            if (runs(m)) {
+            if (isRunning(m)) {
                 run(m, m::tick);
             }
         }
     }
 
     /** Lets all clients process their completed calls. */
-    void settle() {
-        clients.settle();
-        if (others != null) {
-            others.settle();
+    void processResults() {
+        clients.processResults();
+        if (loadClients != null) {
+            loadClients.processResults();
         }
         if (workers != null) {
-            workers.settle();
+            workers.processResults();
         }
     }
 
-    private void unanswered(SimulatedMember m) {
-        clients.unanswered(m);
-        if (others != null) {
-            others.unanswered(m);
+    private void abandonCalls(SimulatedMember m) {
+        clients.abandonCalls(m);
+        if (loadClients != null) {
+            loadClients.abandonCalls(m);
         }
         if (workers != null) {
-            workers.unanswered(m);
+            workers.abandonCalls(m);
         }
     }
 
     void crash(SimulatedMember m, boolean powerCut) {
-        happened.add(powerCut ? Happening.POWER_CUT : Happening.KILL);
-        unanswered(m);
+        coverage.add(powerCut ? CoverageEvent.POWER_CUT : CoverageEvent.KILL);
+        abandonCalls(m);
         m.crash(powerCut);
         network.dropAllOf(m.slot);
     }
 
     void wipe(SimulatedMember m) {
-        happened.add(Happening.WIPED);
-        unanswered(m);
+        coverage.add(CoverageEvent.WIPED);
+        abandonCalls(m);
         m.wipe();
         network.dropAllOf(m.slot);
     }

@@ -24,71 +24,72 @@ class SnapshotTransfersTest {
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final Member LAGGING = new Member("node02", new UUID(0, 2), "localhost:2", "", false);
 
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Bootstrap());
     private final SnapshotTransfers transfers = core.transfers;
 
     @BeforeEach
-    void aSnapshotOfSeveralPieces() {
-        node.pass(core, 2_000);
+    void createMultiChunkSnapshot() {
+        node.advance(core, 2_000);
         Configuration now = core.consensus.configuration();
         core.consensus.changeConfiguration(
-                new Configuration(now.clusterId(), List.of(now.member(LoneCore.SELF), LAGGING)), true, node.now);
+                new Configuration(now.clusterId(), List.of(now.member(IsolatedCore.SELF), LAGGING)), true, node.now);
         for (int i = 1; i <= 8; i++) {
             append(300 << 10);
         }
         core.snapshots.take();
-        node.disk();
+        node.runDiskTasks();
     }
 
-    private List<SnapshotChunk> pieces() {
-        node.disk();
-        return node.said.stream()
+    private List<SnapshotChunk> chunks() {
+        node.runDiskTasks();
+        return node.sentMessages.stream()
                 .filter(SnapshotChunk.class::isInstance)
                 .map(SnapshotChunk.class::cast)
                 .toList();
     }
 
     @Test
-    void anIdleLeaderSendsEachPieceAtOnce() {
+    void idleLeaderSendsChunksImmediately() {
         transfers.begin(LAGGING, 0);
-        arrived(10);
-        arrived(20);
-        assertThat(pieces()).hasSize(3);
+        acknowledgeChunk(10);
+        acknowledgeChunk(20);
+        assertThat(chunks()).hasSize(3);
     }
 
     @Test
-    void aLeaderThatServesRestsTwiceAsLongAsAPieceTook() {
+    void busyLeaderPausesTwiceTheChunkTime() {
         transfers.begin(LAGGING, 0);
         append(100);
-        arrived(10);
-        assertThat(pieces()).as("client traffic has priority").hasSize(1);
+        acknowledgeChunk(10);
+        assertThat(chunks()).as("client traffic has priority").hasSize(1);
         transfers.tick(29 * MILLI);
-        assertThat(pieces()).hasSize(1);
+        assertThat(chunks()).hasSize(1);
         transfers.tick(30 * MILLI);
-        assertThat(pieces()).hasSize(2);
-        arrived(40);
-        assertThat(pieces()).as("there was no client traffic in between").hasSize(3);
+        assertThat(chunks()).hasSize(2);
+        acknowledgeChunk(40);
+        assertThat(chunks()).as("there was no client traffic in between").hasSize(3);
     }
 
     @Test
-    void aRestIsNeverLong() {
+    void pauseIsBounded() {
         transfers.begin(LAGGING, 0);
         append(100);
-        arrived(900);
+        acknowledgeChunk(900);
         transfers.tick(1_100 * MILLI);
-        assertThat(pieces()).hasSize(2);
+        assertThat(chunks()).hasSize(2);
     }
 
     @Test
-    void whatCameOfATransferThatNobodyContinuesIsRemoved() {
+    void abandonedTransferIsCleanedUp() {
         transfers.begin(LAGGING, 0);
-        SnapshotChunk first = pieces().get(0);
-        LoneCore lagging = new LoneCore();
+        SnapshotChunk first = chunks().get(0);
+        IsolatedCore lagging = new IsolatedCore();
         ReplicaCore receiver = lagging.start(new Begin.Join("app1:3001"));
-        lagging.hears(receiver, new AppendRequest(first.term(), 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
-        receiver.transfers.received(LoneCore.LEADER, first, 0);
-        lagging.disk();
+        lagging.receiveFromLeader(
+                receiver, new AppendRequest(first.term(), 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        receiver.transfers.onChunk(IsolatedCore.LEADER, first, 0);
+        lagging.runDiskTasks();
         assertThat(lagging.disk.list()).anyMatch(SnapshotTransfersTest::unfinished);
         receiver.transfers.tick(19_000 * MILLI);
         assertThat(lagging.disk.list()).anyMatch(SnapshotTransfersTest::unfinished);
@@ -101,10 +102,10 @@ class SnapshotTransfersTest {
     }
 
     /** Acknowledges the latest chunk on behalf of the receiver. */
-    private void arrived(long atMillis) {
-        List<SnapshotChunk> pieces = pieces();
-        SnapshotChunk newest = pieces.get(pieces.size() - 1);
-        transfers.progress(
+    private void acknowledgeChunk(long atMillis) {
+        List<SnapshotChunk> chunks = chunks();
+        SnapshotChunk newest = chunks.get(chunks.size() - 1);
+        transfers.onProgress(
                 LAGGING.incarnation(),
                 new SnapshotProgress(newest.transferId(), newest.offset() + newest.bytes().length, false),
                 atMillis * MILLI);

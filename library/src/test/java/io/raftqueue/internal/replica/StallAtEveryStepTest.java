@@ -23,9 +23,9 @@ class StallAtEveryStepTest {
 
     @ParameterizedTest(name = "{0} voters, on the leader: {1}")
     @CsvSource({"1, true", "3, true", "3, false"})
-    void durationsHoldWhereverAStallBegins(int voters, boolean onLeader) {
+    void durationsHoldForStallAtAnyPoint(int voters, boolean onLeader) {
         Set<BatchStep> covered = EnumSet.noneOf(BatchStep.class);
-        try (var silent = new SilentProduct()) {
+        try (var silent = new SuppressedLogging()) {
             for (int point = 0; ; point++) {
                 Run run = new Run(voters, onLeader, point);
                 if (run.stalledAt == null) {
@@ -43,44 +43,44 @@ class StallAtEveryStepTest {
     }
 
     private static final class Run {
-        private final NodeStory story;
+        private final NodeScenario scenario;
         private int pointsLeft;
         private BatchStep stalledAt;
         private CompletableFuture<Result> sentAfterStall;
 
         Run(int voters, boolean onLeader, int point) {
-            story = new NodeStory(voters);
+            scenario = new NodeScenario(voters);
             call(send("due", 40_000, -1));
             call(send("notDue", 100_000, -1));
             call(send("expired", -1, 40_000));
             call(send("leased", -1, -1));
             assertThat(lease()).isEqualTo(1);
-            story.passes(2);
+            scenario.advance(2);
 
             SimulatedMember member =
-                    onLeader ? story.leader() : story.followers().get(0);
+                    onLeader ? scenario.leader() : scenario.followers().get(0);
             pointsLeft = point;
             member.atStep = step -> {
                 if (pointsLeft-- == 0) {
                     stall(member, step);
                 }
             };
-            CompletableFuture<Result> inFlight = story.submit(member, send("inFlight", -1, -1), 600);
+            CompletableFuture<Result> inFlight = scenario.submit(member, send("inFlight", -1, -1), 600);
             member.raftTasks.add(() -> {});
-            story.answered(inFlight);
+            scenario.awaitResult(inFlight);
             member.atStep = step -> {};
         }
 
         private void stall(SimulatedMember member, BatchStep step) {
             stalledAt = step;
-            story.nodes.now += STALL_SECONDS * 1_000 * SimulatedNodes.MILLI;
+            scenario.nodes.now += STALL_SECONDS * 1_000 * SimulatedNodes.MILLI;
             sentAfterStall = new CompletableFuture<>();
             member.submitInNextBatch(send("fresh", -1, 30_000), sentAfterStall, 30_000 * SimulatedNodes.MILLI);
         }
 
         void check(String where) {
-            assertThat(story.answered(sentAfterStall)).as(where).isInstanceOf(Result.SentEach.class);
-            story.passes(2);
+            assertThat(scenario.awaitResult(sentAfterStall)).as(where).isInstanceOf(Result.SentEach.class);
+            scenario.advance(2);
             assertThat(take("inFlight")).as("%s: the send in flight", where).isEqualTo(1);
             assertThat(take("due")).as("%s: a delay of 40 s", where).isEqualTo(1);
             assertThat(take("notDue")).as("%s: a delay of 100 s", where).isZero();
@@ -92,7 +92,7 @@ class StallAtEveryStepTest {
         }
 
         private static Command send(String queue, long delayMillis, long timeToLiveMillis) {
-            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, timeToLiveMillis);
+            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, timeToLiveMillis);
             return new SendingCommand.SendEach(queue, List.of(sending));
         }
 
@@ -105,8 +105,8 @@ class StallAtEveryStepTest {
         }
 
         private Result call(Command command) {
-            story.within(30, () -> story.leaderOrNull() != null);
-            return story.answered(story.submit(story.leader(), command, 30));
+            scenario.within(30, () -> scenario.leaderOrNull() != null);
+            return scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
         }
     }
 }

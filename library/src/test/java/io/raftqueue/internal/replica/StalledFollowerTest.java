@@ -22,38 +22,39 @@ import org.junit.jupiter.api.io.TempDir;
 class StalledFollowerTest {
     private static final long HOUR_MILLIS = 3_600_000;
     private static final Duration STALL = Duration.ofSeconds(7);
-    private static final Duration LIFE = Duration.ofSeconds(5);
+    private static final Duration TTL = Duration.ofSeconds(5);
 
-    private static Command send(long delayMillis, long lifeMillis, String queue) {
-        var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), delayMillis, lifeMillis);
+    private static Command send(long delayMillis, long ttlMillis, String queue) {
+        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, ttlMillis);
         return new SendingCommand.SendEach(queue, List.of(sending));
     }
 
     /** Machines are not paused at the same instant, so the followers find a stale heartbeat when they resume. */
     @Test
-    void aDelayGoesOnWhileAllArePausedOneAfterTheOther() {
-        NodeStory story = new NodeStory(3);
-        story.answered(story.submit(story.leader(), send(30_000, -1, NodeStory.QUEUE), 30));
-        story.passes(1);
-        story.followers().forEach(m -> m.paused = true);
+    void delayElapsesDuringStaggeredPause() {
+        NodeScenario scenario = new NodeScenario(3);
+        scenario.awaitResult(scenario.submit(scenario.leader(), send(30_000, -1, NodeScenario.QUEUE), 30));
+        scenario.advance(1);
+        scenario.followers().forEach(m -> m.paused = true);
         for (int i = 0; i < 25; i++) {
-            story.step();
+            scenario.step();
         }
-        story.nodes.members.forEach(m -> m.paused = true);
-        story.passes(60);
-        story.nodes.members.forEach(m -> m.paused = false);
-        story.nodes.members.forEach(
+        scenario.nodes.members.forEach(m -> m.paused = true);
+        scenario.advance(60);
+        scenario.nodes.members.forEach(m -> m.paused = false);
+        scenario.nodes.members.forEach(
                 m -> { // as on the Raft thread, queued messages are processed before the tick
                     for (int from = 0; from < 3; from++) {
-                        while (story.nodes.network.pending(from, m.slot)) {
-                            m.receive(story.nodes.network.poll(from, m.slot, false));
+                        while (scenario.nodes.network.pending(from, m.slot)) {
+                            m.receive(scenario.nodes.network.poll(from, m.slot, false));
                         }
                     }
                 });
-        story.passes(5);
-        story.within(30, () -> story.leaderOrNull() != null);
+        scenario.advance(5);
+        scenario.within(30, () -> scenario.leaderOrNull() != null);
 
-        Result taken = story.answered(story.submit(story.leader(), new Command.Take(NodeStory.QUEUE, 1), 30));
+        Result taken =
+                scenario.awaitResult(scenario.submit(scenario.leader(), new Command.Take(NodeScenario.QUEUE, 1), 30));
 
         assertThat(((Result.Taken) taken).count())
                 .as("a delay of 30 s, after 66 s")
@@ -62,14 +63,14 @@ class StalledFollowerTest {
 
     @Test
     @Tag("slow")
-    void aMessageExpiresWhileTheDiskOfTheOnlyFollowerHangs(@TempDir Path directory) {
+    void messageExpiresWhileOnlyFollowerIsStalled(@TempDir Path directory) {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.kill(cluster.follower());
             Replica follower = cluster.replica(cluster.follower());
             submit(cluster.replica(leader), send(HOUR_MILLIS, -1, "other"));
             await().until(() -> CoreProbe.clockNote(ReplicasFixture.facade(follower)) != null);
-            submit(cluster.replica(leader), send(-1, LIFE.toMillis(), ReplicasFixture.QUEUE));
+            submit(cluster.replica(leader), send(-1, TTL.toMillis(), ReplicasFixture.QUEUE));
             var disk = new CompletableFuture<Void>();
             CoreProbe.environment(ReplicasFixture.facade(follower)).raftThread().accept(disk::join);
             await().pollDelay(STALL).until(() -> true);
@@ -78,13 +79,13 @@ class StalledFollowerTest {
             Result taken = submit(follower, new Command.Take(ReplicasFixture.QUEUE, 1));
 
             assertThat(((Result.Taken) taken).count())
-                    .as("a time to live of %s, after %s", LIFE, STALL)
+                    .as("a time to live of %s, after %s", TTL, STALL)
                     .isZero();
         }
     }
 
     private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)))
+        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
                 .join();
     }
 }

@@ -8,8 +8,8 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Outcome;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import java.util.ArrayList;
@@ -23,38 +23,38 @@ import org.junit.jupiter.api.Test;
 class StateWatcherTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
 
-    private final NodeStory story = new NodeStory(3);
+    private final NodeScenario scenario = new NodeScenario(3);
     private final List<Long> depths = new ArrayList<>();
 
     /** Samples the queue depths on every event, that is, in the middle of the replacement. */
-    private final class Reader extends SilentEvents {
+    private final class Reader extends NoOpEvents {
         @Nullable
         StateWatcher stored;
 
-        private void look() {
+        private void sampleDepths() {
             for (String queue : QUEUES) {
-                QueueFigures figures = stored == null ? null : stored.of(queue);
-                depths.add(figures == null ? 0 : figures.depth());
+                ReplicatedQueueStats stats = stored == null ? null : stored.of(queue);
+                depths.add(stats == null ? 0 : stats.depth());
             }
         }
 
         @Override
-        public void arrived(String queue) {
-            look();
+        public void messagesAvailable(String queue) {
+            sampleDepths();
         }
 
         @Override
         public void queuesChanged() {
-            look();
+            sampleDepths();
         }
     }
 
     @Test
-    void aQueueWithMessagesSeemsEmptyAtNoMoment() {
-        SimulatedMember leader = story.leader();
+    void nonEmptyQueueNeverAppearsEmpty() {
+        SimulatedMember leader = scenario.leader();
         for (String queue : QUEUES) {
             MessageBody body = new MessageBody(new byte[8], "application/octet-stream", Map.of(), 0, null);
-            story.answered(story.submit(leader, new Command.Send(queue, body), 60));
+            scenario.awaitResult(scenario.submit(leader, new Command.Send(queue, body), 60));
         }
         Reader reader = new Reader();
         StateWatcher stored = new StateWatcher(leader.core.log, reader);
@@ -66,9 +66,9 @@ class StateWatcherTest {
     }
 
     @Test
-    void theQueueThatIsFullIsNamedAlsoIfAnAckSendsToIt() {
+    void fullTargetOfAckAndSendIsReported() {
         List<String> full = new ArrayList<>();
-        var stored = new StateWatcher(story.leader().core.log, new SilentEvents() {
+        var stored = new StateWatcher(scenario.leader().core.log, new NoOpEvents() {
             @Override
             public void queueFull(String queue) {
                 full.add(queue);
@@ -88,7 +88,10 @@ class StateWatcherTest {
             if (applied.results().get(0) instanceof Result.Leased leased) {
                 var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
                 commands.add(new SendingCommand.AckAndSend(
-                        "orders", leased.queueUid(), delivery, List.of(new SendingCommand.To("mails", body))));
+                        "orders",
+                        leased.queueUid(),
+                        delivery,
+                        List.of(new SendingCommand.TargetedSend("mails", body))));
             }
         }
         assertThat(full).containsExactly("mails");

@@ -31,7 +31,7 @@ class VersionGateTest {
     private boolean open = true;
     private long now;
     private final List<String> sent = new ArrayList<>();
-    private final LoneCore node = new LoneCore();
+    private final IsolatedCore node = new IsolatedCore();
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final ClientSession session = new CoreSessionHost(core) {
         @Override
@@ -49,48 +49,49 @@ class VersionGateTest {
     }.newSession(ClientSession.epochOf(100, 7));
 
     @BeforeEach
-    void joinAMemberOfUnknownLevel() {
+    void joinMemberOfUnknownLevel() {
         node.formatLevel = 0;
-        node.hears(core, new AppendRequest(1, 0, 0, 1, 0, List.of(LoneCore.configuration(1, true))));
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
     }
 
     private CompletableFuture<Result> submit(Command command, long timeoutMillis) {
         var call = new Submission(
-                command, new CompletableFuture<>(), late -> {}, now + timeoutMillis * LoneCore.MILLI, now);
-        assertThat(core.calls.enter(call)).isTrue();
+                command, new CompletableFuture<>(), late -> {}, now + timeoutMillis * IsolatedCore.MILLI, now);
+        assertThat(core.calls.admit(call)).isTrue();
         session.add(call);
         return call.caller;
     }
 
     private CompletableFuture<Result> gated(String name, long timeoutMillis) {
         return submit(
-                new SendingCommand.SendEach(name, List.of(new SendingCommand.Sending(BODY, 1, -1))), timeoutMillis);
+                new SendingCommand.SendEach(name, List.of(new SendingCommand.OutgoingMessage(BODY, 1, -1))),
+                timeoutMillis);
     }
 
     private CompletableFuture<Result> plain(String name, long timeoutMillis) {
         return submit(new Command.Send(name, BODY), timeoutMillis);
     }
 
-    private void pass(long millis) {
+    private void advance(long millis) {
         for (int i = 0; i < millis; i += 20) {
-            now += 20 * LoneCore.MILLI;
+            now += 20 * IsolatedCore.MILLI;
             core.calls.tick(now, () -> "the state");
             session.tick(now);
             session.pump(now);
         }
     }
 
-    private void reports(int level) {
+    private void reportLevel(int level) {
         node.formatLevel = level;
-        node.pass(core, 20);
+        node.advance(core, 20);
     }
 
-    private static void assertRefused(CompletableFuture<Result> call, String what) {
+    private static void assertRejected(CompletableFuture<Result> call, String feature) {
         assertThat(call).isCompletedExceptionally();
-        assertThat(call.handle((result, why) -> why).join())
+        assertThat(call.handle((result, failure) -> failure).join())
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageStartingWith("not applied: not every member of the cluster is known to run a release that "
-                        + what + "; upgrade the others, or retry when they are up");
+                        + feature + "; upgrade the others, or retry when they are up");
     }
 
     @Test
@@ -98,13 +99,13 @@ class VersionGateTest {
         gated("a", 10_000);
         gated("b", 10_000);
         plain("c", 10_000);
-        pass(100);
+        advance(100);
         assertThat(sent).isEmpty();
-        assertThat(session.gatherNanos(now)).as("the Raft thread may sleep").isEqualTo(Long.MAX_VALUE);
+        assertThat(session.lingerNanos(now)).as("the Raft thread may sleep").isEqualTo(Long.MAX_VALUE);
 
-        reports(CommandCodec.LEVEL);
+        reportLevel(CommandCodec.LEVEL);
         gated("d", 10_000);
-        pass(20);
+        advance(20);
 
         assertThat(sent).containsExactly("a", "b", "c", "d");
     }
@@ -114,42 +115,42 @@ class VersionGateTest {
         open = false;
         gated("a", 30_000);
         plain("b", 30_000);
-        pass(20_000);
+        advance(20_000);
         open = true;
-        pass(100);
-        reports(CommandCodec.LEVEL);
-        pass(20);
+        advance(100);
+        reportLevel(CommandCodec.LEVEL);
+        advance(20);
         assertThat(sent).containsExactly("a", "b");
     }
 
     @Test
-    void anOlderMemberCausesARefusalAndDelaysNothingElse() {
-        reports(CommandCodec.FIRST_LEVEL);
+    void olderMemberCausesRejectionAndDelaysNothingElse() {
+        reportLevel(CommandCodec.LEVEL_1);
         var send = gated("a", 10_000);
         var lease = submit(new DeliveryCommand.Lease("b", 1, 0, 0, 7), 10_000);
         plain("c", 10_000);
         session.pump(now);
-        assertRefused(send, "can do this");
-        assertRefused(lease, "has leases");
+        assertRejected(send, "can do this");
+        assertRejected(lease, "has leases");
         assertThat(sent).containsExactly("c");
     }
 
     @Test
-    void aCommandThatBlocksNobodyWaitsUntilItsDeadline() {
+    void nonBlockingCommandWaitsUntilItsDeadline() {
         var send = gated("a", 10_000);
-        pass(9_980);
+        advance(9_980);
         assertThat(send).isNotDone();
-        pass(20);
-        assertRefused(send, "can do this");
+        advance(20);
+        assertRejected(send, "can do this");
     }
 
     @Test
-    void aPlainCommandIsBlockedForHalfOfItsTimeAtMost() {
+    void plainCommandIsBlockedForAtMostHalfItsTimeout() {
         var blocker = gated("a", 10_000);
         plain("b", 200);
         var behind = gated("c", 10_000);
-        pass(120);
-        assertRefused(blocker, "can do this");
+        advance(120);
+        assertRejected(blocker, "can do this");
         assertThat(sent).containsExactly("b");
         assertThat(behind).isNotDone();
     }
@@ -158,15 +159,15 @@ class VersionGateTest {
     void aMemberThatStaysDownBlocksPlainCommandsOnlyOnce() {
         var first = gated("a", 60_000);
         plain("b", 60_000);
-        pass(TimeUnit.NANOSECONDS.toMillis(VersionGate.MAX_BLOCKING_NANOS));
+        advance(TimeUnit.NANOSECONDS.toMillis(VersionGate.MAX_BLOCKING_NANOS));
         assertThat(sent).isEmpty();
-        pass(20);
-        assertRefused(first, "can do this");
+        advance(20);
+        assertRejected(first, "can do this");
 
         var second = gated("c", 60_000);
         plain("d", 60_000);
-        pass(20);
-        assertRefused(second, "can do this");
+        advance(20);
+        assertRejected(second, "can do this");
         assertThat(sent).containsExactly("b", "d");
     }
 
@@ -181,8 +182,8 @@ class VersionGateTest {
     @Test
     void closingFailsAWaitingCommand() {
         var send = gated("a", 10_000);
-        pass(20);
+        advance(20);
         session.close(() -> new ClosedException("not applied"), "closed");
-        assertThat(send.handle((result, why) -> why).join()).isInstanceOf(ClosedException.class);
+        assertThat(send.handle((result, failure) -> failure).join()).isInstanceOf(ClosedException.class);
     }
 }

@@ -53,11 +53,11 @@ class QueueSettingTest {
     }
 
     @Test
-    void whatIsShownCanBeGivenBack() {
+    void formattedValuesParseBack() {
         for (QueueSetting each : QueueSetting.ALL) {
             for (long value :
                     new long[] {each.setting().min(), Math.min(each.setting().max(), 31_622_399_999L)}) {
-                assertThat(each.read(each.text(each.change().apply(QueueSettings.DEFAULTS, value))))
+                assertThat(each.parse(each.text(each.change().apply(QueueSettings.DEFAULTS, value))))
                         .as(each.name())
                         .isEqualTo(value);
             }
@@ -66,18 +66,18 @@ class QueueSettingTest {
 
     /** Changes one setting, and checks that the copy preserves all others. */
     private static long changed(QueueSetting setting, long value) {
-        QueueSettings changed = QueueSetting.change(Map.of(setting, value)).apply(OTHERS);
+        QueueSettings changed = QueueSetting.change(Map.of(setting, value)).apply(NON_DEFAULTS);
         for (QueueSetting each : QueueSetting.ALL) {
             if (each != setting) {
                 assertThat(each.value().applyAsLong(changed))
                         .as("%s, after a change of %s", each.name(), setting.name())
-                        .isEqualTo(each.value().applyAsLong(OTHERS));
+                        .isEqualTo(each.value().applyAsLong(NON_DEFAULTS));
             }
         }
         return setting.value().applyAsLong(changed);
     }
 
     /** Settings in which no value is the default. */
-    private static final QueueSettings OTHERS =
+    private static final QueueSettings NON_DEFAULTS =
             QueueSetting.settings(setting -> setting.initial() == 0 ? 1 : setting.initial() + 1);
 }

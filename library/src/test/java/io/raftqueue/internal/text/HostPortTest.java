@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostPortTest {
     /** The JVM's DNS cache is case-sensitive, so a new spelling forces a new lookup. */
     @Test
-    void eachAttemptSpellsTheNameAnew() throws Exception {
+    void eachAttemptVariesTheLetterCase() throws Exception {
         for (int attempt = 0; attempt < 4; attempt++) {
             assertThat(new HostPort("localhost", 1).resolveAll(attempt))
                     .isNotEmpty()
@@ -25,8 +25,8 @@ class HostPortTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"localhost:3001", "127.0.0.1:1", "[::1]:65535", "queue-1.example:3001", "[fe80::1%eth0]:3001"})
-    void isKeptAsGiven(String address) {
-        assertThat(HostPort.parse("-raddr", address, Use.TO_REACH)).hasToString(address);
+    void validAddressRoundTrips(String address) {
+        assertThat(HostPort.parse("-raddr", address, Use.CONNECT)).hasToString(address);
     }
 
     @ParameterizedTest
@@ -46,8 +46,8 @@ class HostPortTest {
         "localhost:3001/x,it is not host:port",
         ":3001,it has no host"
     })
-    void saysWhatIsWrong(String address, String reason) {
-        assertThatThrownBy(() -> HostPort.parse("-raddr", address, Use.TO_REACH))
+    void errorNamesTheProblem(String address, String reason) {
+        assertThatThrownBy(() -> HostPort.parse("-raddr", address, Use.CONNECT))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("-raddr \"" + address + "\" is malformed: ")
                 .hasMessageContaining(reason)
@@ -55,17 +55,17 @@ class HostPortTest {
     }
 
     @Test
-    void mayLeaveOutTheHostWhereThatMeansAllInterfaces() {
-        HostPort all = HostPort.parse(":3000", Use.TO_LISTEN);
+    void bindAddressMayOmitTheHost() {
+        HostPort all = HostPort.parse(":3000", Use.BIND);
 
         assertThat(all).isEqualTo(new HostPort("", 3000)).hasToString(":3000");
-        assertThatThrownBy(() -> HostPort.parse(":0", Use.TO_LISTEN)).hasMessageContaining("1 to 65535");
-        assertThat(HostPort.parse(":0", Use.TO_LISTEN_ANYWHERE).port()).isZero();
+        assertThatThrownBy(() -> HostPort.parse(":0", Use.BIND)).hasMessageContaining("1 to 65535");
+        assertThat(HostPort.parse(":0", Use.BIND_ANY_PORT).port()).isZero();
     }
 
     @Test
-    void quotesNoMoreThanAPieceOfALongOne() {
-        assertThatThrownBy(() -> HostPort.parse("-raddr", "x".repeat(70_000) + ":3001", Use.TO_REACH))
+    void longAddressIsTruncatedInTheError() {
+        assertThatThrownBy(() -> HostPort.parse("-raddr", "x".repeat(70_000) + ":3001", Use.CONNECT))
                 .hasMessageContaining("it has 70005 characters")
                 .message()
                 .hasSizeLessThan(500);

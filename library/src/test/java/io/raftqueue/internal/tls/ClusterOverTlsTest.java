@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Clusters whose members authenticate each other by certificate. */
 @Timeout(180)
 class ClusterOverTlsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final TestAuthority shop = new TestAuthority("shop");
     private final List<RaftNode> nodes = new ArrayList<>();
@@ -75,7 +75,7 @@ class ClusterOverTlsTest {
         for (int i = 1; i <= 3; i++) {
             start(builder("node0" + i, shop.member("node0" + i)).members(members));
         }
-        nodes.get(0).awaitReady(PATIENCE);
+        nodes.get(0).awaitReady(TIMEOUT);
         return ports;
     }
 
@@ -88,8 +88,8 @@ class ClusterOverTlsTest {
         RaftNode fourth = start(builder("node04", shop.member("node04"))
                 .raftAddress("localhost:" + ports.get(3))
                 .join("localhost:" + ports.get(1)));
-        fourth.awaitReady(PATIENCE);
-        await().atMost(PATIENCE).until(() -> fourth.status().members().size() == 4);
+        fourth.awaitReady(TIMEOUT);
+        await().atMost(TIMEOUT).until(() -> fourth.status().members().size() == 4);
         assertThat(fourth.queue("orders", PayloadCodec.bytes()).take()).hasSize(900_000);
         assertThat(fourth.status().figures())
                 .containsEntry(NodeFigure.PLAIN_CONNECTIONS.key(), 0.0)
@@ -98,26 +98,26 @@ class ClusterOverTlsTest {
 
     @Test
     @Tag("slow")
-    void aNodeOfAnotherAuthorityNeverJoinsAndBothSidesSayWhy() throws Exception {
+    void untrustedNodeCannotJoinAndBothSidesReportWhy() throws Exception {
         List<Integer> ports = startThree();
-        try (var told = new LoggedLines(PeerPort.class)) {
-            RaftNode stranger = start(builder("node04", new TestAuthority("other").member("node04"))
+        try (var log = new LoggedLines(PeerPort.class)) {
+            RaftNode untrusted = start(builder("node04", new TestAuthority("other").member("node04"))
                     .raftAddress("localhost:" + ports.get(3))
                     .join("localhost:" + ports.get(1)));
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(stranger.status().notReady())
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(untrusted.status().notReady())
                             .singleElement()
                             .asString()
                             .contains("its certificate is signed by CN=shop, and this node trusts only CN=other"));
             await().pollDelay(Duration.ofSeconds(3)).until(() -> true);
-            assertThat(told.told()).singleElement().asString().contains("it rejects the certificate of this node");
+            assertThat(log.drain()).singleElement().asString().contains("it rejects the certificate of this node");
             assertThat(nodes.get(0).status().members()).hasSize(3);
         }
     }
 
     @Test
     @Tag("slow")
-    void aNodeWithoutACertificateSaysWhyItStaysOutside() {
+    void nodeWithoutCertificateReportsWhyItCannotJoin() {
         List<Integer> ports = FreePorts.of(2);
         start(builder("node01", shop.member("node01"))
                 .raftAddress("localhost:" + ports.get(0))
@@ -128,7 +128,7 @@ class ClusterOverTlsTest {
                 .jmx(false)
                 .raftAddress("localhost:" + ports.get(1))
                 .join("localhost:" + ports.get(0)));
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .during(Duration.ofSeconds(3))
                 .until(() -> plain.status()
                         .notReady()
@@ -141,7 +141,7 @@ class ClusterOverTlsTest {
      */
     @Test
     @Tag("campaign")
-    void anotherAuthorityTakesOverWithoutARestart() throws Exception {
+    void authorityIsRotatedWithoutRestart() throws Exception {
         startThree();
         RaftQueue<String> queue = nodes.get(0).queue("orders", PayloadCodec.string());
         TestAuthority next = new TestAuthority("shop");
@@ -152,32 +152,31 @@ class ClusterOverTlsTest {
                 id -> next.member(id).pem());
         for (UnaryOperator<String> step : steps) {
             for (RaftNode node : nodes) {
-                try (var told = new LoggedLines(NodeTls.class)) {
+                try (var log = new LoggedLines(NodeTls.class)) {
                     TestAuthority.write(directory.resolve(node.id() + ".pem"), step.apply(node.id()));
-                    awaitReadAgain(told);
+                    awaitReload(log);
                 }
                 queue.send("after " + node.id());
             }
         }
         for (RaftNode node : nodes) {
-            node.awaitReady(PATIENCE);
-            await().atMost(PATIENCE)
-                    .until(() -> node.status().members().stream().allMatch(MemberStatus::reachable));
+            node.awaitReady(TIMEOUT);
+            await().atMost(TIMEOUT).until(() -> node.status().members().stream().allMatch(MemberStatus::reachable));
         }
         assertThat(queue.size()).isEqualTo(9);
     }
 
     @Test
     @Tag("slow")
-    void aBadFileIsRefusedAndTheOldCertificateStays() throws Exception {
+    void invalidFileIsRejectedAndOldCertificateStays() throws Exception {
         RaftNode node = start(builder("node01", shop.member("node01")).standalone());
         Path file = directory.resolve("node01.pem");
         String good = Files.readString(file);
-        try (var told = new LoggedLines(NodeTls.class)) {
+        try (var log = new LoggedLines(NodeTls.class)) {
             TestAuthority.write(file, shop.member("node02").pem());
             List<String> lines = new ArrayList<>();
             await().untilAsserted(() -> {
-                lines.addAll(told.told());
+                lines.addAll(log.drain());
                 assertThat(lines)
                         .singleElement()
                         .asString()
@@ -186,20 +185,20 @@ class ClusterOverTlsTest {
             });
             node.queue("orders", PayloadCodec.string()).send("goes on");
             TestAuthority.write(file, good.replace("-----END PRIVATE KEY-----", ""));
-            await().until(() -> told.told().stream().anyMatch(line -> line.contains("is truncated")));
+            await().until(() -> log.drain().stream().anyMatch(line -> line.contains("is truncated")));
             TestAuthority.write(file, shop.issue("urn:raftqueue:shop:node01").pem());
-            awaitReadAgain(told);
+            awaitReload(log);
         }
     }
 
     @Test
     @Tag("slow")
-    void aCertificateThatExpiresSoonIsToldInTheLog() {
+    void upcomingExpiryIsLogged() {
         Instant soon = Instant.now().plus(Duration.ofDays(10)).plusSeconds(600);
-        try (var told = new LoggedLines(NodeTls.class)) {
+        try (var log = new LoggedLines(NodeTls.class)) {
             start(builder("node01", shop.issue(Instant.now().minusSeconds(60), soon, "urn:raftqueue:shop:node01"))
                     .standalone());
-            await().until(() -> told.told().stream()
+            await().until(() -> log.drain().stream()
                     .anyMatch(
                             line -> line.startsWith("WARN the certificate of") && line.contains("expires in 10 days")));
         }
@@ -208,7 +207,7 @@ class ClusterOverTlsTest {
     /** Many applications create a new context on each call. */
     @Test
     @Tag("slow")
-    void anApplicationGivesItsOwnContext() throws Exception {
+    void applicationContextIsUsedAndReloaded() throws Exception {
         var certificate = new AtomicReference<>(shop.member("node01"));
         RaftNode node = start(RaftNode.builder()
                 .id("node01")
@@ -216,17 +215,17 @@ class ClusterOverTlsTest {
                 .jmx(false)
                 .standalone()
                 .tls(Tls.of(() -> context(certificate.get()))));
-        node.awaitReady(PATIENCE);
-        try (var told = new LoggedLines(NodeTls.class)) {
+        node.awaitReady(TIMEOUT);
+        try (var log = new LoggedLines(NodeTls.class)) {
             certificate.set(shop.member("node01"));
-            awaitReadAgain(told);
+            awaitReload(log);
         }
     }
 
     /** As when a class is missing after a redeployment, or memory is briefly exhausted. */
     @Test
     @Tag("campaign")
-    void anApplicationIsAskedAgainThoughItsContextFailedOnce() {
+    void contextSupplierIsRetriedAfterError() {
         SSLContext first = context(shop.member("node01"));
         var calls = new AtomicInteger();
         start(RaftNode.builder()
@@ -240,25 +239,25 @@ class ClusterOverTlsTest {
                     }
                     return first;
                 })));
-        await().atMost(PATIENCE).until(() -> calls.get() > 2);
+        await().atMost(TIMEOUT).until(() -> calls.get() > 2);
     }
 
-    private static void awaitReadAgain(LoggedLines told) {
-        await().atMost(PATIENCE).until(() -> told.told().stream().anyMatch(line -> line.contains(": reloaded, ")));
+    private static void awaitReload(LoggedLines log) {
+        await().atMost(TIMEOUT).until(() -> log.drain().stream().anyMatch(line -> line.contains(": reloaded, ")));
     }
 
-    private SSLContext context(TestAuthority.Issued own) {
+    private SSLContext context(TestAuthority.Issued issued) {
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
             keys.load(null, null);
-            keys.setKeyEntry("own", own.key(), new char[0], new Certificate[] {own.certificate()});
+            keys.setKeyEntry("own", issued.key(), new char[0], new Certificate[] {issued.certificate()});
             keys.setCertificateEntry("shop", shop.certificate);
-            var owns = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            owns.init(keys, new char[0]);
-            var trusts = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            trusts.init(keys);
+            var keyManagers = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            keyManagers.init(keys, new char[0]);
+            var trustManagers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trustManagers.init(keys);
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(owns.getKeyManagers(), trusts.getTrustManagers(), null);
+            context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
             return context;
         } catch (GeneralSecurityException | IOException e) {
             throw new AssertionError(e);

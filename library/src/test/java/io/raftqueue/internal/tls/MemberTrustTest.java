@@ -18,9 +18,9 @@ class MemberTrustTest {
         return SHOP.issue(names.split(" ")).certificate();
     }
 
-    private static String idsFor(String own, String id, String others) throws CertificateException {
-        MemberTrust trust = new MemberTrust(null, naming(own), id);
-        return MemberTrust.text(trust.members(new X509Certificate[] {naming(others)}, true));
+    private static String idsFor(String localNames, String id, String peerNames) throws CertificateException {
+        MemberTrust trust = new MemberTrust(null, naming(localNames), id);
+        return MemberTrust.text(trust.verifyMember(new X509Certificate[] {naming(peerNames)}, true));
     }
 
     @ParameterizedTest
@@ -31,8 +31,8 @@ class MemberTrustTest {
         "Node01.Queue.internal, node02.queue.INTERNAL, node02.queue.internal",
         "*.queue.internal, *.queue.internal, *.queue.internal"
     })
-    void namesOfTheSameClusterAreLetIn(String own, String others, String ids) throws CertificateException {
-        assertThat(idsFor(own, "node01", others)).isEqualTo(ids);
+    void namesOfSameClusterAreAccepted(String localNames, String peerNames, String ids) throws CertificateException {
+        assertThat(idsFor(localNames, "node01", peerNames)).isEqualTo(ids);
     }
 
     @ParameterizedTest
@@ -44,15 +44,15 @@ class MemberTrustTest {
         "node01.queue.internal web.internal, mail.internal",
         "urn:raftqueue:shop:node01, localhost"
     })
-    void othersAreNobody(String own, String others) {
-        assertThatThrownBy(() -> idsFor(own, "node01", others))
+    void namesOfOtherClustersAreRejected(String localNames, String peerNames) {
+        assertThatThrownBy(() -> idsFor(localNames, "node01", peerNames))
                 .hasMessageContaining("use certificates that name this cluster");
     }
 
     @ParameterizedTest
     @CsvSource({"urn:raftqueue:shop:node02", "node02.queue.internal", "localhost"})
-    void aNodeNeedsACertificateOfItsOwn(String own) {
-        assertThatThrownBy(() -> new MemberTrust(null, naming(own), "node01"))
+    void certificateMustNameThisNode(String localNames) {
+        assertThatThrownBy(() -> new MemberTrust(null, naming(localNames), "node01"))
                 .hasMessageContaining("and this node is node01: give each node a certificate of its own, with the URI"
                         + " urn:raftqueue:CLUSTER:node01");
     }
@@ -61,7 +61,7 @@ class MemberTrustTest {
     void anIdMayHaveCharactersThatUrisEscape() throws CertificateException {
         assertThat(MemberName.of(naming("urn:raftqueue:shop:k%C3%B6ln+1"))
                         .get(0)
-                        .is("köln+1"))
+                        .matches("köln+1"))
                 .isTrue();
     }
 }

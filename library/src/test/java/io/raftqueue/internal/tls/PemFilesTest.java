@@ -37,29 +37,30 @@ class PemFilesTest {
 
     @Test
     void oneFileMayHaveItsPartsInAnyOrderWithOtherTextAndLineEnds() throws IOException {
-        TestAuthority.Issued own = SHOP.member("node01");
-        String key = TestAuthority.pem("PRIVATE KEY", own.key().getEncoded());
+        TestAuthority.Issued issued = SHOP.member("node01");
+        String key = TestAuthority.pem("PRIVATE KEY", issued.key().getEncoded());
         String mixed = "\ufeffBag Attributes\n  friendlyName: shop\n" + TestAuthority.pem(SHOP.certificate)
-                + "subject=CN = node\n\n" + TestAuthority.pem(own.certificate()) + "Key Attributes: <No Attributes>\n"
+                + "subject=CN = node\n\n" + TestAuthority.pem(issued.certificate())
+                + "Key Attributes: <No Attributes>\n"
                 + key;
         Credentials read = read(file(mixed.replace("\n", "\r\n")));
-        assertThat(read.chain()).containsExactly(own.certificate());
+        assertThat(read.chain()).containsExactly(issued.certificate());
         assertThat(read.trust().getAcceptedIssuers()).containsExactly(SHOP.certificate);
 
         Files.write(directory.resolve("node01.pem"), mixed.getBytes(StandardCharsets.UTF_16));
-        assertThat(read(directory.resolve("node01.pem")).own()).isEqualTo(own.certificate());
+        assertThat(read(directory.resolve("node01.pem")).leaf()).isEqualTo(issued.certificate());
     }
 
     @Test
     void aDirectoryIsReadAsKubernetesWritesIt() throws IOException {
-        TestAuthority.Issued own = SHOP.member("node01");
-        Files.writeString(directory.resolve("tls.crt"), TestAuthority.pem(own.certificate()));
+        TestAuthority.Issued issued = SHOP.member("node01");
+        Files.writeString(directory.resolve("tls.crt"), TestAuthority.pem(issued.certificate()));
         assertThatThrownBy(() -> read(directory))
                 .hasMessageContaining("has no tls.key")
                 .hasMessageContaining("ca.crt");
         Files.writeString(
                 directory.resolve("tls.key"),
-                TestAuthority.pem("PRIVATE KEY", own.key().getEncoded()));
+                TestAuthority.pem("PRIVATE KEY", issued.key().getEncoded()));
         assertThatThrownBy(() -> read(directory)).hasMessageContaining("add ca.crt");
         Files.writeString(directory.resolve("ca.crt"), TestAuthority.pem(SHOP.certificate));
         assertThat(read(directory).trust().getAcceptedIssuers()).containsExactly(SHOP.certificate);
@@ -67,21 +68,21 @@ class PemFilesTest {
 
     /** A typical corporate PKI: the root signs intermediate authorities, which sign the nodes. */
     @Test
-    void anAuthorityBetweenIsShownToOthersWhoTrustOnlyTheRoot() throws Exception {
-        TestAuthority queues = SHOP.below("queues");
-        TestAuthority.Issued own = queues.member("node01");
-        String key = TestAuthority.pem("PRIVATE KEY", own.key().getEncoded());
-        String chain = TestAuthority.pem(own.certificate()) + TestAuthority.pem(queues.certificate);
+    void intermediateIsPresentedToPeersThatTrustOnlyRoot() throws Exception {
+        TestAuthority queues = SHOP.intermediate("queues");
+        TestAuthority.Issued issued = queues.member("node01");
+        String key = TestAuthority.pem("PRIVATE KEY", issued.key().getEncoded());
+        String chain = TestAuthority.pem(issued.certificate()) + TestAuthority.pem(queues.certificate);
         String root = TestAuthority.pem(SHOP.certificate);
         Files.writeString(directory.resolve("tls.crt"), chain);
         Files.writeString(directory.resolve("tls.key"), key);
         Files.writeString(directory.resolve("ca.crt"), root);
         for (Path path : List.of(directory, file(root + chain + key))) {
             Credentials read = read(path);
-            assertThat(read.chain()).containsExactly(own.certificate(), queues.certificate);
-            TestAuthority others = SHOP.below("others");
+            assertThat(read.chain()).containsExactly(issued.certificate(), queues.certificate);
+            TestAuthority others = SHOP.intermediate("others");
             X509Certificate[] other = {others.member("node02").certificate(), others.certificate};
-            assertThat(read.trust().members(other, true)).hasSize(1);
+            assertThat(read.trust().verifyMember(other, true)).hasSize(1);
             assertThat(TrialHandshake.ofMembers(read.members())).hasSize(2);
         }
     }
@@ -107,7 +108,7 @@ class PemFilesTest {
     }
 
     @Test
-    void anEncryptedKeyIsRefusedInItsOldAndNewForm() throws Exception {
+    void encryptedKeyIsRejectedInBothFormats() throws Exception {
         openssl("openssl genrsa -traditional -aes128 -passout pass:secret -out key 2048");
         openssl("openssl genpkey -algorithm ed25519 -aes128 -pass pass:secret -out key2");
         for (String name : new String[] {"key", "key2"}) {
@@ -144,21 +145,21 @@ class PemFilesTest {
                 "HALF | is truncated",
                 "DAMAGED | its lines are damaged"
             })
-    void aWrongFileIsRefusedWithItsCause(String given) throws IOException {
-        TestAuthority.Issued own = SHOP.member("node01");
-        String[] parts = given.split(" \\| ");
+    void invalidFileIsRejectedWithItsCause(String testCase) throws IOException {
+        TestAuthority.Issued issued = SHOP.member("node01");
+        String[] parts = testCase.split(" \\| ");
         String text = "";
         for (String part : parts[0].split(" ")) {
             text += switch (part) {
                 case "KEY" ->
                     TestAuthority.pem("PRIVATE KEY", SHOP.member("other").key().getEncoded());
-                case "OWN" -> own.pem();
-                case "CERTIFICATE" -> TestAuthority.pem(own.certificate());
+                case "OWN" -> issued.pem();
+                case "CERTIFICATE" -> TestAuthority.pem(issued.certificate());
                 case "REQUEST" -> TestAuthority.pem("CERTIFICATE REQUEST", new byte[9]);
                 case "CRL" -> TestAuthority.pem("X509 CRL", new byte[9]);
-                case "HALF" -> own.pem().substring(0, own.pem().length() - 200);
+                case "HALF" -> issued.pem().substring(0, issued.pem().length() - 200);
                 case "DAMAGED" ->
-                    own.pem().replace("END PRIVATE", "=A\n-----END PRIVATE").replace("-----=", "=");
+                    issued.pem().replace("END PRIVATE", "=A\n-----END PRIVATE").replace("-----=", "=");
                 default -> part;
             };
         }

@@ -34,18 +34,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** A cluster under load migrates to TLS and back by rolling restarts. */
 @Timeout(300)
 class PlainToTlsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int NODES = 3;
 
     private final TestAuthority shop = new TestAuthority("shop");
     private final List<Integer> ports = FreePorts.of(NODES);
     private final RaftNode[] nodes = new RaftNode[NODES];
     /** Callers use another node while one is being restarted, as behind a load balancer. */
-    private final ReadWriteLock use = new ReentrantReadWriteLock();
+    private final ReadWriteLock routingLock = new ReentrantReadWriteLock();
 
-    private volatile int used;
+    private volatile int targetNode;
     private final AtomicInteger sent = new AtomicInteger();
-    private volatile boolean enough;
+    private volatile boolean stopped;
 
     @TempDir
     Path directory;
@@ -64,7 +64,7 @@ class PlainToTlsTest {
         }
     }
 
-    private void start(int i, @Nullable UnaryOperator<Tls> how) {
+    private void start(int i, @Nullable UnaryOperator<Tls> configureTls) {
         String id = "node0" + (i + 1);
         String[] members = new String[NODES];
         for (int m = 0; m < NODES; m++) {
@@ -75,38 +75,38 @@ class PlainToTlsTest {
                 .directory(directory.resolve(id))
                 .members(members)
                 .jmx(false);
-        if (how != null) {
-            builder.tls(how.apply(Tls.pem(shop.member(id).writeTo(directory.resolve(id + ".pem")))));
+        if (configureTls != null) {
+            builder.tls(configureTls.apply(Tls.pem(shop.member(id).writeTo(directory.resolve(id + ".pem")))));
         }
         nodes[i] = builder.start();
     }
 
-    private void restartAll(@Nullable UnaryOperator<Tls> how) throws Exception {
+    private void restartAll(@Nullable UnaryOperator<Tls> configureTls) throws Exception {
         for (int i = 0; i < NODES; i++) {
-            use.writeLock().lock();
-            used = (i + 1) % NODES;
-            use.writeLock().unlock();
+            routingLock.writeLock().lock();
+            targetNode = (i + 1) % NODES;
+            routingLock.writeLock().unlock();
             nodes[i].close();
-            start(i, how);
-            nodes[i].awaitReady(PATIENCE);
+            start(i, configureTls);
+            nodes[i].awaitReady(TIMEOUT);
         }
     }
 
     private void send() {
-        while (!enough) {
-            use.readLock().lock();
+        while (!stopped) {
+            routingLock.readLock().lock();
             try {
-                RaftQueue<String> queue = nodes[used].queue("orders", PayloadCodec.string());
+                RaftQueue<String> queue = nodes[targetNode].queue("orders", PayloadCodec.string());
                 queue.send("order " + sent.get());
                 sent.incrementAndGet();
             } finally {
-                use.readLock().unlock();
+                routingLock.readLock().unlock();
             }
         }
     }
 
-    private void nobodyIsPlain() {
-        await().atMost(PATIENCE).until(() -> {
+    private void awaitNoPlaintextConnections() {
+        await().atMost(TIMEOUT).until(() -> {
             double plain = 0;
             for (RaftNode node : nodes) {
                 plain += node.status().figures().get(NodeFigure.PLAIN_CONNECTIONS.key());
@@ -118,21 +118,21 @@ class PlainToTlsTest {
     @Test
     @Tag("slow")
     void twoRollingRestartsLeadToTlsAndTwoLeadBackWithoutAFailedSend() throws Exception {
-        nodes[0].awaitReady(PATIENCE);
+        nodes[0].awaitReady(TIMEOUT);
         List<CompletableFuture<Void>> senders = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             senders.add(CompletableFuture.runAsync(this::send));
         }
         restartAll(Tls::prefer);
-        nobodyIsPlain();
+        awaitNoPlaintextConnections();
         restartAll(tls -> tls);
-        nobodyIsPlain();
+        awaitNoPlaintextConnections();
         restartAll(Tls::prefer);
         restartAll(null);
-        enough = true;
+        stopped = true;
         senders.forEach(CompletableFuture::join); // fails if a send did
 
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(states()).hasSize(1));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(states()).hasSize(1));
         assertThat(nodes[0].queue("orders", PayloadCodec.string()).size()).isEqualTo(sent.get());
     }
 

@@ -1,7 +1,7 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.internal.httpclient.HttpAnswer;
+import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.NotSentException;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -24,17 +24,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterClient {
     /** Longer than the ten seconds that a node waits for a leader. */
-    private static final Duration ANSWER = Duration.ofSeconds(15);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
     /** The read timeout for a response body. */
-    private static final int SILENCE_MILLIS = 30_000;
+    private static final int READ_TIMEOUT_MILLIS = 30_000;
 
-    private static final long FIRST_PAUSE_MILLIS = 50;
-    private static final long LONGEST_PAUSE_MILLIS = 1_000;
+    private static final long INITIAL_BACKOFF_MILLIS = 50;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
 
     private final List<HostPort> servers;
     private final NodeClient node;
-    private final Duration patience;
+    private final Duration retryTimeout;
 
     /** Shared with the copies from {@link #retryingFor}; otherwise each of them would wait for the same hung server. */
     private final AtomicInteger current;
@@ -44,14 +44,14 @@ public final class ClusterClient {
      * @param login the credentials for all servers
      * @throws CommandFailure if the CA cannot be used
      */
-    public ClusterClient(List<HostPort> servers, Login login) {
-        this(List.copyOf(servers), new NodeClient(ANSWER, login), Duration.ZERO, new AtomicInteger());
+    public ClusterClient(List<HostPort> servers, ClientCredentials login) {
+        this(List.copyOf(servers), new NodeClient(RESPONSE_TIMEOUT, login), Duration.ZERO, new AtomicInteger());
     }
 
-    private ClusterClient(List<HostPort> servers, NodeClient node, Duration patience, AtomicInteger current) {
+    private ClusterClient(List<HostPort> servers, NodeClient node, Duration retryTimeout, AtomicInteger current) {
         this.servers = servers;
         this.node = node;
-        this.patience = patience;
+        this.retryTimeout = retryTimeout;
         this.current = current;
     }
 
@@ -60,8 +60,8 @@ public final class ClusterClient {
      *
      * @param retryTimeout how long to retry; with zero, each server is tried once
      */
-    public ClusterClient patient(Duration patience) {
-        return new ClusterClient(servers, node, patience, current);
+    public ClusterClient retryingFor(Duration retryTimeout) {
+        return new ClusterClient(servers, node, retryTimeout, current);
     }
 
     /** Returns the server that responded last, or the first one. */
@@ -75,7 +75,7 @@ public final class ClusterClient {
     }
 
     /** Makes the server after the given one the first to be tried. */
-    public void passOver(HostPort server) {
+    public void failOverFrom(HostPort server) {
         current.set(servers.indexOf(server) + 1);
     }
 
@@ -91,16 +91,16 @@ public final class ClusterClient {
 
     /** Returns the path of a queue. */
     public static String queue(String name) {
-        return "/queues/" + part("the queue name", name);
+        return "/queues/" + pathSegment("the queue name", name);
     }
 
     /**
      * Encodes a path segment. Rejects an empty one, which would select another route whose 404 a script would take for
      * "no message".
      */
-    public static String part(String what, String text) {
+    public static String pathSegment(String description, String text) {
         if (text.isEmpty()) {
-            throw CommandFailure.usage(what + " is empty: specify it, or set the variable that it comes from");
+            throw CommandFailure.usage(description + " is empty: specify it, or set the variable that it comes from");
         }
         return encoded(text);
     }
@@ -111,7 +111,7 @@ public final class ClusterClient {
      * @param path including the query; see {@link #encoded}
      */
     public Request get(String path) {
-        return new Request("GET", path).repeatable();
+        return new Request("GET", path).idempotent();
     }
 
     /** Returns a request that is not retried after an unknown outcome, unless it is marked idempotent. */
@@ -126,11 +126,11 @@ public final class ClusterClient {
 
     /** Returns an idempotent request: a PUT describes the desired state, not a change. */
     public Request put(String path) {
-        return new Request("PUT", path).repeatable();
+        return new Request("PUT", path).idempotent();
     }
 
-    private interface Reading<T> {
-        T read(HttpAnswer answer) throws IOException;
+    private interface ResponseReader<T> {
+        T read(ClientResponse response) throws IOException;
     }
 
     /**
@@ -142,12 +142,12 @@ public final class ClusterClient {
         private final String path;
         private final List<String> headers = new ArrayList<>();
         private byte[] body = {};
-        private Duration time = ANSWER;
-        private boolean repeatable;
-        private boolean waitsForRoom = true;
-        private @Nullable RequestNumbers session;
-        private List<String> number = List.of();
-        private boolean inDoubt;
+        private Duration timeout = RESPONSE_TIMEOUT;
+        private boolean idempotent;
+        private boolean waitsForCapacity = true;
+        private @Nullable RequestSession session;
+        private List<String> sequenceHeaders = List.of();
+        private boolean outcomeUnknown;
 
         private Request(String method, String path) {
             this.method = method;
@@ -170,13 +170,13 @@ public final class ClusterClient {
         }
 
         /** Whether an attempt may have been applied without a response that confirms it. */
-        public boolean isInDoubt() {
-            return inDoubt;
+        public boolean isOutcomeUnknown() {
+            return outcomeUnknown;
         }
 
         /** Marks the request as safe to retry, such as a send with an idempotency key. */
-        public Request repeatable() {
-            repeatable = true;
+        public Request idempotent() {
+            idempotent = true;
             return this;
         }
 
@@ -184,17 +184,17 @@ public final class ClusterClient {
          * Makes the request idempotent with a sequence number: every attempt gets the response of the first one that
          * was applied.
          */
-        public Request in(RequestNumbers session) {
+        public Request inSession(RequestSession session) {
             this.session = session;
-            return repeatable();
+            return idempotent();
         }
 
         /**
          * Sets whether to retry while the queue is full. If not, a numbered request returns at once; see
          * {@link #isRejectedAsFull}.
          */
-        public Request waitsForRoom(boolean waits) {
-            waitsForRoom = waits;
+        public Request waitsForCapacity(boolean waits) {
+            waitsForCapacity = waits;
             return this;
         }
 
@@ -202,8 +202,8 @@ public final class ClusterClient {
          * Whether the queue was full and the request does not wait for capacity. In that case no attempt stored
          * anything.
          */
-        public boolean hasNoRoom(NodeClient.Answer answer) {
-            return !waitsForRoom && answer.isFull();
+        public boolean isRejectedAsFull(NodeClient.Response response) {
+            return !waitsForCapacity && response.isFull();
         }
 
         /** Whether the request has this body. */
@@ -212,14 +212,14 @@ public final class ClusterClient {
         }
 
         /** Extends the response timeout, for example by the {@code ?wait=} in the path. */
-        public Request waiting(Duration longer) {
-            time = ANSWER.plus(longer);
+        public Request extendTimeout(Duration extra) {
+            timeout = RESPONSE_TIMEOUT.plus(extra);
             return this;
         }
 
         /** Shortens the timeout after which the next server is tried, for a request that is useless when late. */
-        public Request within(Duration most) {
-            time = most.compareTo(ANSWER) < 0 ? most : ANSWER;
+        public Request limitTimeout(Duration max) {
+            timeout = max.compareTo(RESPONSE_TIMEOUT) < 0 ? max : RESPONSE_TIMEOUT;
             return this;
         }
 
@@ -228,8 +228,8 @@ public final class ClusterClient {
          *
          * @throws CommandFailure if no server responded
          */
-        public NodeClient.Answer answer() throws InterruptedException {
-            return send(NodeClient.Answer::of, refusal -> refusal);
+        public NodeClient.Response execute() throws InterruptedException {
+            return send(NodeClient.Response::of, error -> error);
         }
 
         /**
@@ -239,11 +239,11 @@ public final class ClusterClient {
          * @throws CommandFailure if the request was rejected, or no server responded
          */
         public JsonNode json() throws InterruptedException {
-            NodeClient.Answer answer = answer();
-            if (!answer.isSuccess()) {
-                throw refused(answer);
+            NodeClient.Response response = execute();
+            if (!response.isSuccess()) {
+                throw toFailure(response);
             }
-            return answer.json();
+            return response.json();
         }
 
         /**
@@ -253,55 +253,62 @@ public final class ClusterClient {
          * @throws CommandFailure if the request was rejected, or no server responded
          */
         public InputStream stream() throws InterruptedException {
-            return send(body -> body, refusal -> {
-                throw refused(refusal);
+            return send(body -> body, error -> {
+                throw toFailure(error);
             });
         }
 
         /** Converts an error response into a one-line failure with a remedy. */
-        public CommandFailure refused(NodeClient.Answer answer) {
-            return RefusalText.of(server(), this.toString(), repeatable, answer).inDoubt(inDoubt);
+        public CommandFailure toFailure(NodeClient.Response response) {
+            return ResponseErrors.of(server(), this.toString(), idempotent, response)
+                    .outcomeUnknown(outcomeUnknown);
         }
 
         /** Sends with failover. A truncated response counts as no response. */
-        private <T> T send(Reading<T> success, Function<NodeClient.Answer, T> refused) throws InterruptedException {
-            long end = System.nanoTime() + patience.toNanos();
-            long pause = FIRST_PAUSE_MILLIS;
-            for (int tries = 1; ; tries++) {
-                if (session != null && number.isEmpty()) {
-                    number = session.next();
+        private <T> T send(ResponseReader<T> success, Function<NodeClient.Response, T> onError)
+                throws InterruptedException {
+            long deadline = System.nanoTime() + retryTimeout.toNanos();
+            long backoff = INITIAL_BACKOFF_MILLIS;
+            for (int attempts = 1; ; attempts++) {
+                if (session != null && sequenceHeaders.isEmpty()) {
+                    sequenceHeaders = session.next();
                 }
-                boolean last = tries >= servers.size() && System.nanoTime() - end >= 0;
+                boolean last = attempts >= servers.size() && System.nanoTime() - deadline >= 0;
                 HostPort server = server();
-                boolean began = false;
+                boolean responseStarted = false;
                 try {
-                    HttpAnswer answer = node.send(server, method, path, allHeaders(), body, time);
-                    began = true;
-                    if (answer.status() < 300) {
-                        T read = success.read(answer.withoutDeadline(SILENCE_MILLIS));
+                    ClientResponse response = node.send(server, method, path, allHeaders(), body, timeout);
+                    responseStarted = true;
+                    if (response.status() < 300) {
+                        T read = success.read(response.withoutDeadline(READ_TIMEOUT_MILLIS));
                         if (session != null) {
-                            session.served();
+                            session.markServed();
                         }
                         return read;
                     }
-                    NodeClient.Answer refusal = NodeClient.Answer.of(answer);
-                    boolean unknown = refusal.leavesOutcomeOpen();
-                    inDoubt |= unknown;
-                    if (session != null && refusal.isFull()) {
-                        inDoubt = false; // this response applies to all attempts with this number, including later ones
-                        session.served();
-                        number = List.of();
+                    NodeClient.Response error = NodeClient.Response.of(response);
+                    boolean unknown = error.isOutcomeUnknown();
+                    outcomeUnknown |= unknown;
+                    if (session != null && error.isFull()) {
+                        outcomeUnknown =
+                                false; // this response applies to all attempts with this number, including later ones
+                        session.markServed();
+                        sequenceHeaders = List.of();
                     }
                     // A node that is low on disk space does not check whether the number already has a response.
                     // Another node may.
-                    boolean forNow = refusal.isForNow() || (session != null && refusal.status() == 507);
-                    if (last || refusal.isSessionOver() || hasNoRoom(refusal) || !(unknown ? repeatable : forNow)) {
-                        return refused.apply(refusal);
+                    boolean retryable = error.isRetryable() || (session != null && error.status() == 507);
+                    if (last
+                            || error.isSessionExpired()
+                            || isRejectedAsFull(error)
+                            || !(unknown ? idempotent : retryable)) {
+                        return onError.apply(error);
                     }
                 } catch (IOException e) {
-                    inDoubt |= !(e instanceof NotSentException);
-                    String reason = began ? "truncated response: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
-                    if (!repeatable && inDoubt) {
+                    outcomeUnknown |= !(e instanceof NotSentException);
+                    String reason =
+                            responseStarted ? "truncated response: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
+                    if (!idempotent && outcomeUnknown) {
                         throw CommandFailure.runtime("no response from " + server + " to " + this + " (" + reason
                                 + "): it may have been applied, so check before you retry");
                     }
@@ -309,20 +316,20 @@ public final class ClusterClient {
                         throw CommandFailure.temporary("no response from " + server + " (" + reason
                                         + "): start a node there, or set --server to the HTTP address of a "
                                         + "running node")
-                                .inDoubt(inDoubt);
+                                .outcomeUnknown(outcomeUnknown);
                     }
                 }
-                passOver(server);
-                if (tries % servers.size() == 0) {
-                    TimeUnit.MILLISECONDS.sleep(pause);
-                    pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+                failOverFrom(server);
+                if (attempts % servers.size() == 0) {
+                    TimeUnit.MILLISECONDS.sleep(backoff);
+                    backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS);
                 }
             }
         }
 
         private List<String> allHeaders() {
             var all = new ArrayList<>(headers);
-            all.addAll(number);
+            all.addAll(sequenceHeaders);
             return all;
         }
 

@@ -1,7 +1,7 @@
 package io.raftqueue.server.client;
 
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class ContextCommand implements Callable<Integer> {
                     context.token() != null ? "saved" : Output.orDash(context.tokenFile())));
         }
         if (rows.isEmpty()) {
-            throw CommandFailure.nothing(
+            throw CommandFailure.notFound(
                     "there is no context: create one with \"queue context save NAME --server=...\"");
         }
         out.table(List.of("  NAME", "SERVER", "CA", "TOKEN"), rows);
@@ -63,13 +63,16 @@ public final class ContextCommand implements Callable<Integer> {
     @Command(
             customSynopsis = "queue context save NAME --server=HOST:PORT,... [--ca=FILE] [--token-file=FILE]",
             description = "Save these options as a context. The first context is selected automatically.")
-    int save(@Parameters(paramLabel = "NAME", description = "Context name.") String name, @Mixin ServerOptions given) {
-        Context context = given.given(null);
-        given.connect(); // rejects a bad address or file now
-        var contexts = new Contexts(given.environment());
+    int save(
+            @Parameters(paramLabel = "NAME", description = "Context name.") String name,
+            @Mixin ServerOptions serverOptions) {
+        Context context = serverOptions.resolve(null);
+        serverOptions.connect(); // rejects a bad address or file now
+        var contexts = new Contexts(serverOptions.environment());
         boolean first = contexts.names().isEmpty();
         contexts.save(
-                name, new Context(context.server(), whole(context.ca()), whole(context.tokenFile()), context.token()));
+                name,
+                new Context(context.server(), absolute(context.ca()), absolute(context.tokenFile()), context.token()));
         if (first) {
             contexts.select(name);
         }
@@ -89,9 +92,12 @@ public final class ContextCommand implements Callable<Integer> {
     }
 
     /** Returns the absolute path, so that the file is found from any working directory. */
-    private static @Nullable String whole(@Nullable String file) {
+    private static @Nullable String absolute(@Nullable String file) {
         return file == null
                 ? null
-                : Path.of(Given.atHome(file)).toAbsolutePath().normalize().toString();
+                : Path.of(OptionValue.expandHome(file))
+                        .toAbsolutePath()
+                        .normalize()
+                        .toString();
     }
 }

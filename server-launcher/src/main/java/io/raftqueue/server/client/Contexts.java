@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * selected one in {@code context.txt} next to that directory.
  */
 final class Contexts {
-    private static final String END = ".json";
+    private static final String SUFFIX = ".json";
 
-    private final Path folder;
+    private final Path directory;
 
     Contexts(Map<String, String> environment) {
         String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
-        this.folder = (config.startsWith("/") ? Path.of(config) : Path.of(home, ".config")).resolve("raftqueue");
+        this.directory = (config.startsWith("/") ? Path.of(config) : Path.of(home, ".config")).resolve("raftqueue");
     }
 
     private Path file(String name) {
@@ -33,23 +33,23 @@ final class Contexts {
             throw CommandFailure.usage(
                     "'" + name + "' is not a valid context name: use letters, digits, dot, dash and underscore");
         }
-        return folder.resolve("context").resolve(name + END);
+        return directory.resolve("context").resolve(name + SUFFIX);
     }
 
     private Path selection() {
-        return folder.resolve("context.txt");
+        return directory.resolve("context.txt");
     }
 
     /** Returns the names in alphabetical order. */
     List<String> names() {
-        Path all = folder.resolve("context");
+        Path all = directory.resolve("context");
         if (!Files.isDirectory(all)) {
             return List.of();
         }
         try (Stream<Path> files = Files.list(all)) {
             return files.map(file -> file.getFileName().toString())
-                    .filter(file -> file.endsWith(END) && Name.isValid(file))
-                    .map(file -> file.substring(0, file.length() - END.length()))
+                    .filter(file -> file.endsWith(SUFFIX) && Name.isValid(file))
+                    .map(file -> file.substring(0, file.length() - SUFFIX.length()))
                     .sorted()
                     .toList();
         } catch (IOException e) {

@@ -5,11 +5,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.internal.httpclient.ClientResponse;
+import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
-import io.raftqueue.internal.httpclient.ErrorAnswers;
-import io.raftqueue.internal.httpclient.HttpAnswer;
+import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
-import io.raftqueue.internal.httpclient.NoAnswer;
 import io.raftqueue.internal.text.HostPort;
 import java.io.EOFException;
 import java.io.IOException;
@@ -38,11 +38,11 @@ public final class NodeClient {
 
     /** Creates a client without TLS or a token. */
     public NodeClient(Duration timeout) {
-        this(timeout, Login.NONE);
+        this(timeout, ClientCredentials.NONE);
     }
 
     /** @throws CommandFailure if the CA cannot be used */
-    public NodeClient(Duration timeout, Login login) {
+    public NodeClient(Duration timeout, ClientCredentials login) {
         this(new ConcurrentHashMap<>(), timeout, login.token(), login.context());
     }
 
@@ -68,27 +68,27 @@ public final class NodeClient {
     }
 
     /** Returns a copy of this client with the given response timeout. */
-    public NodeClient within(Duration time) {
-        return new NodeClient(pools, time, token, tls);
+    public NodeClient withTimeout(Duration requestTimeout) {
+        return new NodeClient(pools, requestTimeout, token, tls);
     }
 
     /** A response from a RaftQueue node, or from any other server at that address. */
-    public record Answer(int status, String body, Optional<String> messageId) {
+    public record Response(int status, String body, Optional<String> messageId) {
         /** Reads the whole response and closes it. */
-        public static Answer of(HttpAnswer answer) throws IOException {
-            try (answer) {
-                String body = new String(answer.readAllBytes(), StandardCharsets.UTF_8);
+        public static Response of(ClientResponse response) throws IOException {
+            try (response) {
+                String body = new String(response.readAllBytes(), StandardCharsets.UTF_8);
                 // A proxy may forward a truncated upstream response as complete, even with a matching Content-Length.
-                if ((answer.status() == 200 || answer.status() == 201)
-                        && MediaTypes.isJson(String.valueOf(answer.header("Content-Type")))
-                        && isCut(body)) {
+                if ((response.status() == 200 || response.status() == 201)
+                        && MediaTypes.isJson(String.valueOf(response.header("Content-Type")))
+                        && isTruncated(body)) {
                     throw new EOFException("its JSON is incomplete");
                 }
-                return new Answer(answer.status(), body, Optional.ofNullable(answer.header("Message-Id")));
+                return new Response(response.status(), body, Optional.ofNullable(response.header("Message-Id")));
             }
         }
 
-        private static boolean isCut(String json) {
+        private static boolean isTruncated(String json) {
             try {
                 return JSON.readTree(json).isMissingNode();
             } catch (JsonProcessingException e) {
@@ -113,12 +113,12 @@ public final class NodeClient {
             return status < 300 && (body.isEmpty() || body.startsWith("{"));
         }
 
-        boolean leavesOutcomeOpen() {
-            return ErrorAnswers.leavesOutcomeOpen(status, json().path("type").asText(""));
+        boolean isOutcomeUnknown() {
+            return ErrorResponses.isOutcomeUnknown(status, json().path("type").asText(""));
         }
 
         /** Whether the request may succeed on another server, or on the same one later. */
-        boolean isForNow() {
+        boolean isRetryable() {
             return status == 408 || status == 429 || status == 503;
         }
 
@@ -128,12 +128,12 @@ public final class NodeClient {
         }
 
         /** Whether the cluster no longer knows the outcome of a numbered request, so that retrying is pointless. */
-        boolean isSessionOver() {
+        boolean isSessionExpired() {
             return "session-over".equals(problem());
         }
 
         /** Whether the node accepts only https on this port. */
-        public boolean wantsHttps() {
+        public boolean requiresHttps() {
             return json().path("type").asText("").endsWith(":use-https");
         }
 
@@ -153,34 +153,35 @@ public final class NodeClient {
         }
     }
 
-    public Answer get(HostPort node, String path) throws IOException, InterruptedException {
-        return whole(node, "GET", path, "");
+    public Response get(HostPort node, String path) throws IOException, InterruptedException {
+        return exchange(node, "GET", path, "");
     }
 
     /** Sends a GET and returns one response header. */
     public Optional<String> header(HostPort node, String path, String name) throws IOException, InterruptedException {
-        try (HttpAnswer answer = send(node, "GET", path, List.of(), new byte[0], timeout)) {
-            return Optional.ofNullable(answer.header(name));
+        try (ClientResponse response = send(node, "GET", path, List.of(), new byte[0], timeout)) {
+            return Optional.ofNullable(response.header(name));
         }
     }
 
-    public Answer post(HostPort node, String path, String body) throws IOException, InterruptedException {
-        return whole(node, "POST", path, body);
+    public Response post(HostPort node, String path, String body) throws IOException, InterruptedException {
+        return exchange(node, "POST", path, body);
     }
 
-    public Answer delete(HostPort node, String path) throws IOException, InterruptedException {
-        return whole(node, "DELETE", path, "");
+    public Response delete(HostPort node, String path) throws IOException, InterruptedException {
+        return exchange(node, "DELETE", path, "");
     }
 
-    private Answer whole(HostPort node, String method, String path, String body)
+    private Response exchange(HostPort node, String method, String path, String body)
             throws IOException, InterruptedException {
-        return Answer.of(send(node, method, path, List.of(), body.getBytes(StandardCharsets.UTF_8), timeout));
+        return Response.of(send(node, method, path, List.of(), body.getBytes(StandardCharsets.UTF_8), timeout));
     }
 
     /** Sends any request, with the token. The timeout also covers reading the response, which the caller must close. */
-    public HttpAnswer send(HostPort node, String method, String path, List<String> own, byte[] body, Duration time)
+    public ClientResponse send(
+            HostPort node, String method, String path, List<String> extraHeaders, byte[] body, Duration requestTimeout)
             throws IOException, InterruptedException {
-        var headers = new ArrayList<>(own);
+        var headers = new ArrayList<>(extraHeaders);
         if (token != null) {
             headers.addAll(List.of("Authorization", "Bearer " + token));
         }
@@ -188,8 +189,8 @@ public final class NodeClient {
             return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
                     .send(
                             new HttpRequest(method, path, headers, body),
-                            (int) Math.min(Integer.MAX_VALUE, time.toMillis()),
-                            time.toMillis());
+                            (int) Math.min(Integer.MAX_VALUE, requestTimeout.toMillis()),
+                            requestTimeout.toMillis());
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while waiting for " + node);
@@ -199,6 +200,6 @@ public final class NodeClient {
     }
 
     public static String reason(IOException failure) {
-        return NoAnswer.reason(failure, "set --ca to the ca.pem of its cluster", "remove --ca");
+        return ConnectionErrors.reason(failure, "set --ca to the ca.pem of its cluster", "remove --ca");
     }
 }

@@ -2,7 +2,7 @@ package io.raftqueue.server.client;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,8 @@ public final class ServerOptions {
     @Option(
             names = {"--token-file", "-token-file"},
             paramLabel = "FILE",
-            description = "File with the access token. Alternatively, set " + Login.TOKEN + " to the token.")
+            description =
+                    "File with the access token. Alternatively, set " + ClientCredentials.TOKEN + " to the token.")
     private @Nullable String tokenFile;
 
     @Option(
@@ -91,48 +92,49 @@ public final class ServerOptions {
      * @param address a positional argument that overrides these options; null for none
      */
     public ClusterClient connect(@Nullable String address) {
-        Context all = given(address);
-        String named = all.server() == null ? DEFAULT_SERVER : all.server();
-        boolean https = named.contains("https://");
+        Context all = resolve(address);
+        String addresses = all.server() == null ? DEFAULT_SERVER : all.server();
+        boolean https = addresses.contains("https://");
         var servers = new ArrayList<HostPort>();
-        for (String one : List.of(named.split("\\s*[,;]\\s*|\\s+"))) {
-            String bare = one.replaceFirst("^https?://", "").replaceFirst("/$", "");
-            HostPort parsed = Given.address(address == null ? "--server" : "HOST:PORT", bare, Use.TO_REACH);
+        for (String entry : List.of(addresses.split("\\s*[,;]\\s*|\\s+"))) {
+            String bare = entry.replaceFirst("^https?://", "").replaceFirst("/$", "");
+            HostPort parsed = OptionValue.address(address == null ? "--server" : "HOST:PORT", bare, Use.CONNECT);
             if (!servers.contains(parsed)) {
                 servers.add(parsed);
             }
         }
-        var login = new Login.Flags();
+        var login = new ClientCredentials.Flags();
         login.ca = all.ca();
         login.tokenFile = all.tokenFile();
         String token = all.token();
-        Login read = login.read(token == null ? Map.of() : Map.of(Login.TOKEN, token), null);
-        return new ClusterClient(List.copyOf(servers), new Login(read.ca(), read.token(), https || read.ca() != null));
+        ClientCredentials read = login.read(token == null ? Map.of() : Map.of(ClientCredentials.TOKEN, token), null);
+        return new ClusterClient(
+                List.copyOf(servers), new ClientCredentials(read.ca(), read.token(), https || read.ca() != null));
     }
 
     /**
      * Resolves the settings from flags, then variables, then a saved context. A context named with {@code --context}
      * takes precedence over the variables, which may belong to another cluster.
      */
-    Context given(@Nullable String address) {
+    Context resolve(@Nullable String address) {
         Map<String, String> environment = environment();
-        Context typed = new Context(first(address, server), first(ca), first(tokenFile), null);
+        Context fromFlags = new Context(first(address, server), first(ca), first(tokenFile), null);
         Context variables = new Context(
                 first(environment.get(SERVER)),
-                first(environment.get(Given.variable("ca"))),
-                first(environment.get(Given.variable("token-file"))),
-                first(environment.get(Login.TOKEN)));
+                first(environment.get(OptionValue.variable("ca"))),
+                first(environment.get(OptionValue.variable("token-file"))),
+                first(environment.get(ClientCredentials.TOKEN)));
         var saved = new Contexts(environment);
         String chosen = first(context);
         if (chosen != null) {
-            return typed.or(saved.read(chosen)).or(variables);
+            return fromFlags.or(saved.read(chosen)).or(variables);
         }
-        Context here = typed.or(variables);
+        Context explicit = fromFlags.or(variables);
         String name = first(environment.get(CONTEXT));
-        if (name == null && here.server() == null) { // never send a token that was saved for one cluster to another
+        if (name == null && explicit.server() == null) { // never send a token that was saved for one cluster to another
             name = saved.selected();
         }
-        return name == null ? here : here.or(saved.read(name));
+        return name == null ? explicit : explicit.or(saved.read(name));
     }
 
     private static @Nullable String first(@Nullable String... values) {

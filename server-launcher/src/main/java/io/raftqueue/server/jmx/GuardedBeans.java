@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * cannot create MBeans, or reach any that load classes, read files or run commands.
  */
 final class GuardedBeans implements InvocationHandler {
-    private static final String OURS = "io.raftqueue";
-    private static final String JAVA = "java.lang";
+    private static final String RAFTQUEUE_DOMAIN = "io.raftqueue";
+    private static final String JAVA_DOMAIN = "java.lang";
 
     /** The read-only operations that JConsole calls to show threads. */
-    private static final Set<String> ABOUT_THREADS = Set.of(
+    private static final Set<String> THREAD_OPERATIONS = Set.of(
             "getThreadInfo",
             "dumpAllThreads",
             "findDeadlockedThreads",
@@ -42,13 +42,13 @@ final class GuardedBeans implements InvocationHandler {
 
     private final MBeanServer beans;
     private final Supplier<AccessList> access;
-    private final Client admitted;
+    private final Client authenticated;
     private final String from;
 
-    private GuardedBeans(MBeanServer beans, Supplier<AccessList> access, Client admitted, String from) {
+    private GuardedBeans(MBeanServer beans, Supplier<AccessList> access, Client authenticated, String from) {
         this.beans = beans;
         this.access = access;
-        this.admitted = admitted;
+        this.authenticated = authenticated;
         this.from = from;
     }
 
@@ -65,10 +65,10 @@ final class GuardedBeans implements InvocationHandler {
 
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
-        Object[] given = arguments == null ? new Object[0] : arguments;
-        Client client = access.get().same(admitted);
+        Object[] args = arguments == null ? new Object[0] : arguments;
+        Client client = access.get().lookUp(authenticated);
         if (client == null) {
-            throw new SecurityException("the token of " + admitted.name() + " was revoked");
+            throw new SecurityException("the token of " + authenticated.name() + " was revoked");
         }
         switch (method.getName()) {
             case "getDefaultDomain", "getClassLoaderRepository" -> {} // the JDK needs the second one to load arguments
@@ -82,15 +82,15 @@ final class GuardedBeans implements InvocationHandler {
                         .toArray(String[]::new);
             }
             case "queryNames" -> {
-                refuseFilter(given);
-                return names(client, (ObjectName) given[0]);
+                rejectFilter(args);
+                return names(client, (ObjectName) args[0]);
             }
             case "queryMBeans" -> {
-                refuseFilter(given);
-                return instances(client, (ObjectName) given[0]);
+                rejectFilter(args);
+                return instances(client, (ObjectName) args[0]);
             }
             case "isRegistered" -> {
-                return sees(client, (ObjectName) given[0]) && beans.isRegistered((ObjectName) given[0]);
+                return canSee(client, (ObjectName) args[0]) && beans.isRegistered((ObjectName) args[0]);
             }
             case "getMBeanInfo",
                     "getObjectInstance",
@@ -100,19 +100,19 @@ final class GuardedBeans implements InvocationHandler {
                     "getAttributes",
                     "addNotificationListener",
                     "removeNotificationListener" -> {
-                if (!sees(client, (ObjectName) given[0])) {
+                if (!canSee(client, (ObjectName) args[0])) {
                     throw new InstanceNotFoundException(
-                            given[0] + " does not exist or is not visible to " + client.name());
+                            args[0] + " does not exist or is not visible to " + client.name());
                 }
-                if (given.length > 1 && given[1] instanceof ObjectName) {
-                    throw refusal(client, "an MBean cannot be a listener");
+                if (args.length > 1 && args[1] instanceof ObjectName) {
+                    throw accessDenied(client, "an MBean cannot be a listener");
                 }
             }
-            case "invoke" -> checkOperation(client, (ObjectName) given[0], String.valueOf(given[1]));
-            default -> throw refusal(client, method.getName() + " is not allowed over remote JMX");
+            case "invoke" -> checkOperation(client, (ObjectName) args[0], String.valueOf(args[1]));
+            default -> throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
         }
         try {
-            return method.invoke(beans, given);
+            return method.invoke(beans, args);
         } catch (InvocationTargetException e) {
             throw Objects.requireNonNull(e.getCause());
         }
@@ -120,31 +120,31 @@ final class GuardedBeans implements InvocationHandler {
 
     private Set<ObjectName> names(Client client, @Nullable ObjectName pattern) {
         return beans.queryNames(pattern, null).stream()
-                .filter(name -> sees(client, name))
+                .filter(name -> canSee(client, name))
                 .collect(Collectors.toSet());
     }
 
     private Set<ObjectInstance> instances(Client client, @Nullable ObjectName pattern) {
         return beans.queryMBeans(pattern, null).stream()
-                .filter(bean -> sees(client, bean.getObjectName()))
+                .filter(bean -> canSee(client, bean.getObjectName()))
                 .collect(Collectors.toSet());
     }
 
     /** Rejects a query filter, which could inspect MBeans that the client must not see. */
-    private static void refuseFilter(Object[] given) {
-        if (given[1] != null) {
+    private static void rejectFilter(Object[] args) {
+        if (args[1] != null) {
             throw new SecurityException("attribute queries are not allowed over remote JMX: query by name");
         }
     }
 
-    private static boolean sees(Client client, ObjectName bean) {
-        return bean.getDomain().equals(JAVA)
+    private static boolean canSee(Client client, ObjectName bean) {
+        return bean.getDomain().equals(JAVA_DOMAIN)
                 ? client.maySomewhere(ClientRole.BROWSE)
                 : may(client, ClientRole.BROWSE, bean);
     }
 
     private static boolean may(Client client, ClientRole role, ObjectName bean) {
-        if (!bean.getDomain().equals(OURS)) {
+        if (!bean.getDomain().equals(RAFTQUEUE_DOMAIN)) {
             return false;
         }
         String queue = bean.getKeyProperty("name");
@@ -154,31 +154,32 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private void checkOperation(Client client, ObjectName bean, String operation) throws JMException {
-        if (bean.getDomain().equals(JAVA)) {
-            if (!sees(client, bean)
+        if (bean.getDomain().equals(JAVA_DOMAIN)) {
+            if (!canSee(client, bean)
                     || !"Threading".equals(bean.getKeyProperty("type"))
-                    || !ABOUT_THREADS.contains(operation)) {
-                throw refusal(client, operation + " of " + bean + " is not allowed over remote JMX");
+                    || !THREAD_OPERATIONS.contains(operation)) {
+                throw accessDenied(client, operation + " of " + bean + " is not allowed over remote JMX");
             }
             return;
         }
-        if (!sees(client, bean)) {
+        if (!canSee(client, bean)) {
             throw new InstanceNotFoundException(bean + " does not exist or is not visible to " + client.name());
         }
-        MBeanOperationInfo[] named = Stream.of(beans.getMBeanInfo(bean).getOperations())
-                .filter(each -> each.getName().equals(operation))
+        MBeanOperationInfo[] overloads = Stream.of(beans.getMBeanInfo(bean).getOperations())
+                .filter(info -> info.getName().equals(operation))
                 .toArray(MBeanOperationInfo[]::new);
-        boolean reads =
-                named.length > 0 && Arrays.stream(named).allMatch(each -> each.getImpact() == MBeanOperationInfo.INFO);
-        if (!reads) {
+        boolean readOnly = overloads.length > 0
+                && Arrays.stream(overloads).allMatch(info -> info.getImpact() == MBeanOperationInfo.INFO);
+        if (!readOnly) {
             if (!may(client, ClientRole.ADMIN, bean)) {
-                throw refusal(client, operation + " needs role admin, and this client has only: " + client.allowed());
+                throw accessDenied(
+                        client, operation + " needs role admin, and this client has only: " + client.allowed());
             }
             Audit.log(client.name(), from, "JMX " + operation + " of " + bean);
         }
     }
 
-    private static SecurityException refusal(Client client, String why) {
-        return new SecurityException("access denied for " + client.name() + ": " + why);
+    private static SecurityException accessDenied(Client client, String reason) {
+        return new SecurityException("access denied for " + client.name() + ": " + reason);
     }
 }

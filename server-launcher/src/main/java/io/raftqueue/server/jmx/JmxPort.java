@@ -44,17 +44,17 @@ public final class JmxPort implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(JmxPort.class);
     private static final String ENTRY = "jmxrmi";
     /** Each connection holds a thread. JConsole opens one or two. */
-    private static final String MOST_THREADS = "64";
+    private static final String MAX_THREADS = "64";
 
     private final Registry registry;
     private final RMIConnectorServer connector;
 
-    private final ScheduledExecutorService looks;
+    private final ScheduledExecutorService reloader;
 
-    private JmxPort(Registry registry, RMIConnectorServer connector, ScheduledExecutorService looks) {
+    private JmxPort(Registry registry, RMIConnectorServer connector, ScheduledExecutorService reloader) {
         this.registry = registry;
         this.connector = connector;
-        this.looks = looks;
+        this.reloader = reloader;
     }
 
     /**
@@ -67,17 +67,17 @@ public final class JmxPort implements AutoCloseable {
     public static JmxPort open(int port, String host, Supplier<SSLContext> context, Path file) throws IOException {
         var current = new CurrentAccess(file);
         Supplier<AccessList> access = current::list;
-        setUnlessGiven("java.rmi.server.hostname", host);
-        setUnlessGiven("sun.rmi.transport.tcp.maxConnectionThreads", MOST_THREADS);
+        setIfUnset("java.rmi.server.hostname", host);
+        setIfUnset("sun.rmi.transport.tcp.maxConnectionThreads", MAX_THREADS);
         // Java lets any local user replace registry entries, and the replacement would receive the tokens.
-        setUnlessGiven("sun.rmi.registry.registryFilter", "!*");
+        setIfUnset("sun.rmi.registry.registryFilter", "!*");
         var clientSide = new SslRMIClientSocketFactory();
         var serverSide = new TlsServerSockets(context);
         Registry registry = LocateRegistry.createRegistry(port, clientSide, serverSide);
         try {
             Map<String, Object> settings = Map.of(
                     RMIConnectorServer.AUTHENTICATOR,
-                    new Tokens(access),
+                    new TokenAuthenticator(access),
                     RMIConnectorServer.CREDENTIALS_FILTER_PATTERN,
                     "java.lang.String;!*");
             var server = new GuardedServer(port, clientSide, serverSide, settings, access);
@@ -85,29 +85,29 @@ public final class JmxPort implements AutoCloseable {
                     new JMXServiceURL("rmi", null, port), settings, server, ManagementFactory.getPlatformMBeanServer());
             connector.start();
             registry.bind(ENTRY, server.toStub());
-            ScheduledExecutorService looks = Executors.newSingleThreadScheduledExecutor(task -> {
+            ScheduledExecutorService reloader = Executors.newSingleThreadScheduledExecutor(task -> {
                 var thread = new Thread(task, "jmx-access");
                 thread.setDaemon(true);
                 return thread;
             });
-            var unused = looks.scheduleWithFixedDelay(() -> look(current), 1, 1, TimeUnit.SECONDS);
-            return new JmxPort(registry, connector, looks);
+            var unused = reloader.scheduleWithFixedDelay(() -> reload(current), 1, 1, TimeUnit.SECONDS);
+            return new JmxPort(registry, connector, reloader);
         } catch (IOException | AlreadyBoundException e) {
             UnicastRemoteObject.unexportObject(registry, true);
             throw new IOException(e);
         }
     }
 
-    private static void look(CurrentAccess current) {
+    private static void reload(CurrentAccess current) {
         try {
-            current.look();
+            current.reload();
         } catch (RuntimeException
                 | Error e) { // for example, briefly out of memory; an uncaught error would cancel all later reloads
             LOG.warn("the access file could not be read; retrying in a second", e);
         }
     }
 
-    private static void setUnlessGiven(String property, String value) {
+    private static void setIfUnset(String property, String value) {
         if (System.getProperty(property) == null) {
             System.setProperty(property, value);
         }
@@ -115,7 +115,7 @@ public final class JmxPort implements AutoCloseable {
 
     /** Gives each connection its own view of the MBeans. */
     private static final class GuardedServer extends RMIJRMPServerImpl {
-        private static final ThreadLocal<@Nullable MBeanServer> OF_NEW_CLIENT = new ThreadLocal<>();
+        private static final ThreadLocal<@Nullable MBeanServer> NEW_CLIENT_VIEW = new ThreadLocal<>();
 
         private final Supplier<AccessList> access;
 
@@ -134,38 +134,39 @@ public final class JmxPort implements AutoCloseable {
         protected RMIConnection makeClient(String connectionId, Subject subject) throws IOException {
             Client client =
                     subject.getPrivateCredentials(Client.class).iterator().next();
-            OF_NEW_CLIENT.set(GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), access, client, caller()));
+            NEW_CLIENT_VIEW.set(GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), access, client, caller()));
             try {
                 // Omit the subject, for which Java would require a security manager.
                 return super.makeClient(connectionId, null);
             } finally {
-                OF_NEW_CLIENT.remove();
+                NEW_CLIENT_VIEW.remove();
             }
         }
 
         @Override
         public synchronized MBeanServer getMBeanServer() {
-            MBeanServer guarded = OF_NEW_CLIENT.get();
+            MBeanServer guarded = NEW_CLIENT_VIEW.get();
             return guarded == null ? super.getMBeanServer() : guarded;
         }
     }
 
-    private record Tokens(Supplier<AccessList> access) implements JMXAuthenticator {
-        private static final AtomicLong REFUSED = new AtomicLong(System.nanoTime() - TimeUnit.SECONDS.toNanos(1));
+    private record TokenAuthenticator(Supplier<AccessList> access) implements JMXAuthenticator {
+        private static final AtomicLong LAST_REJECTION_NANOS =
+                new AtomicLong(System.nanoTime() - TimeUnit.SECONDS.toNanos(1));
 
         @Override
         public Subject authenticate(Object credentials) {
             if (!(credentials instanceof String[] login) || login.length != 2 || login[1] == null) {
-                throw refused("-", "JMX needs a user, the name of a client, and its token as password");
+                throw rejectLogin("-", "JMX needs a user, the name of a client, and its token as password");
             }
             Client client = access.get().client(login[1].strip());
             if (client == null || !client.name().equals(login[0])) {
-                throw refused(
+                throw rejectLogin(
                         String.valueOf(login[0]),
                         "no client has this name and this token: \"queue token NAME browse\" makes one");
             }
             if (!client.maySomewhere(ClientRole.BROWSE)) {
-                throw refused(
+                throw rejectLogin(
                         client.name(), "JMX needs role browse or admin, and this client has only: " + client.allowed());
             }
             Audit.log(client.name(), caller(), "JMX connected");
@@ -173,13 +174,13 @@ public final class JmxPort implements AutoCloseable {
         }
 
         /** Returns the exception for a failed login, and writes at most one audit line per second. */
-        private static SecurityException refused(String who, String why) {
+        private static SecurityException rejectLogin(String clientName, String reason) {
             long now = System.nanoTime();
-            long last = REFUSED.get();
-            if (now - last >= TimeUnit.SECONDS.toNanos(1) && REFUSED.compareAndSet(last, now)) {
-                Audit.log(who, caller(), "JMX refused: " + why);
+            long last = LAST_REJECTION_NANOS.get();
+            if (now - last >= TimeUnit.SECONDS.toNanos(1) && LAST_REJECTION_NANOS.compareAndSet(last, now)) {
+                Audit.log(clientName, caller(), "JMX refused: " + reason);
             }
-            return new SecurityException(why);
+            return new SecurityException(reason);
         }
     }
 
@@ -194,7 +195,7 @@ public final class JmxPort implements AutoCloseable {
     /** Closes all connections. */
     @Override
     public void close() {
-        looks.shutdownNow();
+        reloader.shutdownNow();
         try {
             connector.stop();
         } catch (IOException e) {

@@ -85,12 +85,12 @@ final class DerWriter {
     }
 
     /** Encodes an explicitly tagged field around complete elements. */
-    static byte[] field(int number, byte[]... elements) {
+    static byte[] explicitField(int number, byte[]... elements) {
         return value(0xA0 | number, elements);
     }
 
     /** Encodes an implicitly tagged field, whose number replaces the tag of its content. */
-    static byte[] plainField(int number, byte[] content) {
+    static byte[] implicitField(int number, byte[] content) {
         return value(0x80 | number, content);
     }
 

@@ -21,26 +21,26 @@ public final class PrivateFile {
         write(file, text, "rw-r--r--");
     }
 
-    private static void write(Path named, String text, String permissions) throws IOException {
+    private static void write(Path path, String text, String permissions) throws IOException {
         // Follow a symbolic link instead of replacing it.
-        Path file = Files.exists(named) ? named.toRealPath() : named.toAbsolutePath();
-        Path draft = Files.createTempFile(file.getParent(), "." + file.getFileName(), ".tmp");
+        Path file = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
+        Path temporary = Files.createTempFile(file.getParent(), "." + file.getFileName(), ".tmp");
         try {
-            Files.writeString(draft, text);
-            var mode = Files.getFileAttributeView(draft, PosixFileAttributeView.class);
+            Files.writeString(temporary, text);
+            var mode = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
             if (mode != null) { // not on Windows
                 if (Files.exists(file)) {
-                    var before = Files.readAttributes(file, java.nio.file.attribute.PosixFileAttributes.class);
-                    if (!before.owner().equals(mode.readAttributes().owner())) {
-                        mode.setOwner(before.owner());
-                        mode.setGroup(before.group());
+                    var existing = Files.readAttributes(file, java.nio.file.attribute.PosixFileAttributes.class);
+                    if (!existing.owner().equals(mode.readAttributes().owner())) {
+                        mode.setOwner(existing.owner());
+                        mode.setGroup(existing.group());
                     }
                 }
                 mode.setPermissions(PosixFilePermissions.fromString(permissions));
             }
-            Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         } finally {
-            Files.deleteIfExists(draft);
+            Files.deleteIfExists(temporary);
         }
     }
 }

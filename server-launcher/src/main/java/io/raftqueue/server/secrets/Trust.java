@@ -20,10 +20,11 @@ public final class Trust {
      * @param file may also contain other certificates and a key, as a node's file does
      * @throws IllegalStateException if the file has no certificate
      */
-    public static SSLContext in(Path file) throws IOException, GeneralSecurityException {
+    public static SSLContext contextFor(Path file) throws IOException, GeneralSecurityException {
         List<X509Certificate> all = Pem.select("CERTIFICATE", file).certificates();
-        List<X509Certificate> authorities =
-                all.stream().filter(each -> each.getBasicConstraints() >= 0).toList();
+        List<X509Certificate> authorities = all.stream()
+                .filter(certificate -> certificate.getBasicConstraints() >= 0)
+                .toList();
         if (all.isEmpty()) {
             throw new IllegalStateException("it has no certificate");
         }
@@ -34,8 +35,8 @@ public final class Trust {
             throw new IllegalStateException(e); // cannot happen: no stream is read
         }
         // Without a CA in the file, its certificates are trusted directly.
-        for (X509Certificate each : authorities.isEmpty() ? all : authorities) {
-            store.setCertificateEntry(Integer.toString(store.size()), each);
+        for (X509Certificate certificate : authorities.isEmpty() ? all : authorities) {
+            store.setCertificateEntry(Integer.toString(store.size()), certificate);
         }
         TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         trust.init(store);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
-import io.raftqueue.benchmark.Turns;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -46,38 +46,38 @@ final class BesideRabbitIT {
                         .open()) {
             RaftQueue<byte[]> queue = client.queue("benchmark", PayloadCodec.bytes());
             // The JVM needs many more messages to warm up, and would otherwise compile during RabbitMQ's turns.
-            Turns.warmUp(turns -> {
-                sends(64, () -> queue.sendAsync(PAYLOAD));
-                sends(256, () -> queue.sendAsync(PAYLOAD));
-                works(handler -> queue.subscribe(HANDLERS, delivery -> handler.run()));
+            InterleavedComparison.warmUp(turns -> {
+                sendRate(64, () -> queue.sendAsync(PAYLOAD));
+                sendRate(256, () -> queue.sendAsync(PAYLOAD));
+                consumeRate(handler -> queue.subscribe(HANDLERS, delivery -> handler.run()));
             });
-            Turns.beside("RabbitMQ " + rabbit.version(), turns -> {
+            InterleavedComparison.compareWith("RabbitMQ " + rabbit.version(), turns -> {
                 for (int window : new int[] {64, 256}) {
-                    turns.note(
+                    turns.addSample(
                             "sends, " + window + " in flight",
-                            sends(window, () -> queue.sendAsync(PAYLOAD)),
-                            sends(window, () -> rabbit.send(PAYLOAD)));
+                            sendRate(window, () -> queue.sendAsync(PAYLOAD)),
+                            sendRate(window, () -> rabbit.send(PAYLOAD)));
                 }
-                turns.note(
+                turns.addSample(
                         "worker, " + HANDLERS + " at a time",
-                        works(handler -> queue.subscribe(HANDLERS, delivery -> handler.run())),
-                        works(handler -> rabbit.consume(HANDLERS, handler)));
+                        consumeRate(handler -> queue.subscribe(HANDLERS, delivery -> handler.run())),
+                        consumeRate(handler -> rabbit.consume(HANDLERS, handler)));
             });
             assertThat(queue.size()).isZero();
         }
     }
 
-    private static double sends(int window, Supplier<CompletableFuture<?>> send) throws InterruptedException {
+    private static double sendRate(int window, Supplier<CompletableFuture<?>> send) throws InterruptedException {
         return Load.run(window, COUNT, send).perSecond();
     }
 
     /** Consumes the messages sent with both window sizes, and returns the rate. */
-    private static double works(Subscriber subscriber) throws Exception {
-        var left = new CountDownLatch(2 * COUNT);
-        long began = System.nanoTime();
-        try (AutoCloseable worker = subscriber.subscribe(left::countDown)) {
-            assertThat(left.await(2, TimeUnit.MINUTES)).isTrue();
+    private static double consumeRate(Subscriber subscriber) throws Exception {
+        var remaining = new CountDownLatch(2 * COUNT);
+        long start = System.nanoTime();
+        try (AutoCloseable worker = subscriber.subscribe(remaining::countDown)) {
+            assertThat(remaining.await(2, TimeUnit.MINUTES)).isTrue();
         }
-        return 2 * COUNT * 1e9 / (System.nanoTime() - began);
+        return 2 * COUNT * 1e9 / (System.nanoTime() - start);
     }
 }

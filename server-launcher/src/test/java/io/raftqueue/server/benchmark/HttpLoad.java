@@ -38,34 +38,35 @@ final class HttpLoad {
     }
 
     private static double repeat(Selector selector, ByteBuffer request, Duration time) throws IOException {
-        long answers = 0;
-        long began = System.nanoTime();
-        while (System.nanoTime() - began < time.toNanos()) {
+        long responses = 0;
+        long start = System.nanoTime();
+        while (System.nanoTime() - start < time.toNanos()) {
             selector.select(100);
             for (SelectionKey key : selector.selectedKeys()) {
                 var channel = (SocketChannel) key.channel();
-                var answer = (ByteBuffer) key.attachment();
-                if (channel.read(answer) < 0) {
+                var response = (ByteBuffer) key.attachment();
+                if (channel.read(response) < 0) {
                     throw new EOFException("the server closed a connection");
-                } else if (isWhole(new String(answer.array(), 0, answer.position(), StandardCharsets.ISO_8859_1))) {
-                    answers++;
-                    answer.clear();
+                } else if (isComplete(
+                        new String(response.array(), 0, response.position(), StandardCharsets.ISO_8859_1))) {
+                    responses++;
+                    response.clear();
                     channel.write(request.rewind());
                 }
             }
             selector.selectedKeys().clear();
         }
-        return answers * 1e9 / (System.nanoTime() - began);
+        return responses * 1e9 / (System.nanoTime() - start);
     }
 
-    private static boolean isWhole(String answer) throws IOException {
-        int head = answer.indexOf("\r\n\r\n");
+    private static boolean isComplete(String response) throws IOException {
+        int head = response.indexOf("\r\n\r\n");
         if (head < 0) {
             return false;
-        } else if (!answer.startsWith("HTTP/1.1 20")) {
-            throw new IOException(answer);
+        } else if (!response.startsWith("HTTP/1.1 20")) {
+            throw new IOException(response);
         }
-        int from = answer.indexOf(LENGTH) + LENGTH.length();
-        return answer.length() == head + 4 + Integer.parseInt(answer, from, answer.indexOf('\r', from), 10);
+        int from = response.indexOf(LENGTH) + LENGTH.length();
+        return response.length() == head + 4 + Integer.parseInt(response, from, response.indexOf('\r', from), 10);
     }
 }

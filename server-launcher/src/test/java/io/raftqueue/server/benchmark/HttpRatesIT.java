@@ -2,7 +2,7 @@ package io.raftqueue.server.benchmark;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.benchmark.Turns;
+import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -24,25 +24,26 @@ final class HttpRatesIT {
     private int clusters;
 
     @Test
-    void sendsBesideRequestsThatDoNothing() throws Exception {
+    void sendsVersusNoOpRequests() throws Exception {
         try (var cluster = start()) {
             HostPort leader = cluster.leader();
-            Turns.warmUp(turns -> rate(leader, SEND, 5));
-            Turns.beside("GET /livez", turns -> turns.note("sends", rate(leader, SEND, 5), rate(leader, LIVE, 5)));
+            InterleavedComparison.warmUp(turns -> rate(leader, SEND, 5));
+            InterleavedComparison.compareWith(
+                    "GET /livez", turns -> turns.addSample("sends", rate(leader, SEND, 5), rate(leader, LIVE, 5)));
         }
     }
 
     @Test
-    void newNodesBesideWarmOnes() throws Exception {
+    void coldNodesVersusWarmNodes() throws Exception {
         try (var warm = start()) {
             HostPort leader = warm.leader();
-            Turns.warmUp(turns -> rate(leader, SEND, 5));
-            Turns.beside("warm", turns -> {
+            InterleavedComparison.warmUp(turns -> rate(leader, SEND, 5));
+            InterleavedComparison.compareWith("warm", turns -> {
                 double first;
                 try (var cold = start()) {
                     first = rate(cold.leader(), SEND, 15);
                 }
-                turns.note("sends in the first 15 s", first, rate(leader, SEND, 5));
+                turns.addSample("sends in the first 15 s", first, rate(leader, SEND, 5));
             });
         }
     }

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 final class RabbitCluster implements AutoCloseable {
     private static final String QUEUE = "benchmark";
 
-    private final Programs programs;
+    private final ProcessGroup programs;
     private final Connection connection;
     private final Channel sends;
     private final ConcurrentNavigableMap<Long, CompletableFuture<Void>> unconfirmed = new ConcurrentSkipListMap<>();
@@ -34,7 +34,7 @@ final class RabbitCluster implements AutoCloseable {
      * @param bin the directory with {@code rabbitmq-server} and {@code epmd}
      */
     RabbitCluster(Path directory, Path bin) throws IOException, TimeoutException {
-        programs = new Programs(directory);
+        programs = new ProcessGroup(directory);
         try {
             var factory = new ConnectionFactory();
             factory.setHost("127.0.0.1");
@@ -48,21 +48,21 @@ final class RabbitCluster implements AutoCloseable {
                     false,
                     Map.of("x-queue-type", "quorum", "x-queue-leader-locator", "client-local"));
             sends.confirmSelect();
-            await("a replica of the queue on each node").until(() -> copies(directory) == 3);
+            await("a replica of the queue on each node").until(() -> replicas(directory) == 3);
         } catch (IOException | TimeoutException | RuntimeException e) {
             programs.close();
             throw e;
         }
         sends.addConfirmListener(
-                (number, several) -> answered(number, several, send -> send.complete(null)),
-                (number, several) ->
-                        answered(number, several, send -> send.completeExceptionally(new IOException("refused"))));
+                (number, multiple) -> onConfirm(number, multiple, send -> send.complete(null)),
+                (number, multiple) ->
+                        onConfirm(number, multiple, send -> send.completeExceptionally(new IOException("refused"))));
     }
 
     /** Starts the nodes in sequence, so that each joins the first. Returns their client ports. */
     private List<Integer> start(Path directory, Path bin) throws IOException {
-        String names = Integer.toString(FreePorts.one());
-        programs.start("epmd", Map.of(), bin.resolve("epmd").toString(), "-address", "127.0.0.1", "-port", names);
+        String epmdPort = Integer.toString(FreePorts.one());
+        programs.start("epmd", Map.of(), bin.resolve("epmd").toString(), "-address", "127.0.0.1", "-port", epmdPort);
         List<Integer> ports = FreePorts.of(3);
         for (int i = 0; i < 3; i++) {
             int port = ports.get(i);
@@ -78,7 +78,7 @@ final class RabbitCluster implements AutoCloseable {
                     Map.of(
                             "PATH", bin + ":" + System.getenv("PATH"),
                             "HOME", directory.toString(),
-                            "ERL_EPMD_PORT", names,
+                            "ERL_EPMD_PORT", epmdPort,
                             "ERL_EPMD_ADDRESS", "127.0.0.1",
                             "RABBITMQ_NODENAME", "node" + i + "@localhost",
                             "RABBITMQ_DIST_PORT", Integer.toString(FreePorts.one()),
@@ -98,17 +98,19 @@ final class RabbitCluster implements AutoCloseable {
     }
 
     /** Counts the replicas, each of which has a directory named after the virtual host and the queue. */
-    private static long copies(Path directory) throws IOException {
+    private static long replicas(Path directory) throws IOException {
         try (var found = Files.find(
-                directory, 5, (file, is) -> file.getFileName().toString().startsWith("2F_BEN"))) {
+                directory,
+                5,
+                (file, attributes) -> file.getFileName().toString().startsWith("2F_BEN"))) {
             return found.count();
         }
     }
 
-    private void answered(long number, boolean several, Consumer<CompletableFuture<Void>> tell) {
-        var answered = unconfirmed.subMap(several ? 0 : number, true, number, true);
-        for (var send = answered.pollFirstEntry(); send != null; send = answered.pollFirstEntry()) {
-            tell.accept(send.getValue());
+    private void onConfirm(long number, boolean multiple, Consumer<CompletableFuture<Void>> completion) {
+        var confirmed = unconfirmed.subMap(multiple ? 0 : number, true, number, true);
+        for (var send = confirmed.pollFirstEntry(); send != null; send = confirmed.pollFirstEntry()) {
+            completion.accept(send.getValue());
         }
     }
 
@@ -131,9 +133,9 @@ final class RabbitCluster implements AutoCloseable {
     /**
      * Consumes with the given prefetch limit and acknowledges each message individually, until the result is closed.
      */
-    AutoCloseable consume(int atOnce, Runnable handler) throws IOException {
+    AutoCloseable consume(int prefetch, Runnable handler) throws IOException {
         Channel channel = connection.createChannel();
-        channel.basicQos(atOnce);
+        channel.basicQos(prefetch);
         channel.basicConsume(
                 QUEUE,
                 false,

@@ -24,12 +24,12 @@ final class ShippedCluster implements AutoCloseable {
             .toAbsolutePath()
             .toString();
 
-    private final Programs programs;
+    private final ProcessGroup programs;
     private final List<HostPort> http = new ArrayList<>();
-    private final NodeClient client = new NodeClient(NodeProcess.SOON);
+    private final NodeClient client = new NodeClient(NodeProcess.TIMEOUT);
 
     ShippedCluster(Path directory) throws IOException {
-        programs = new Programs(directory);
+        programs = new ProcessGroup(directory);
         String members = IntStream.range(0, 3)
                 .mapToObj(i -> "node" + i + "=localhost:" + FreePorts.one())
                 .collect(Collectors.joining(","));
@@ -43,7 +43,7 @@ final class ShippedCluster implements AutoCloseable {
     /** Waits until all nodes are ready and returns the leader's HTTP address. */
     HostPort leader() throws IOException, InterruptedException {
         for (HostPort node : http) {
-            await().atMost(NodeProcess.SOON)
+            await().atMost(NodeProcess.TIMEOUT)
                     .pollInterval(Duration.ofMillis(100))
                     .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> client.get(node, "/readyz").status() == 200);
@@ -52,7 +52,7 @@ final class ShippedCluster implements AutoCloseable {
                 .json()
                 .path("leader_http_address")
                 .asText();
-        return HostPort.parse(leader, HostPort.Use.TO_REACH);
+        return HostPort.parse(leader, HostPort.Use.CONNECT);
     }
 
     @Override

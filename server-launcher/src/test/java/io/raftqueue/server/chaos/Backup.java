@@ -3,7 +3,7 @@ package io.raftqueue.server.chaos;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.chaos.Cluster.NotRecoveredException;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import io.raftqueue.server.faults.NetworkLab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
  * member was stopped must be present, intact and in order; later messages must form a prefix of those sent.
  */
 final class Backup implements AutoCloseable {
-    private static final int BEFORE = 30;
-    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int REQUIRED_MESSAGES = 30;
+    private static final int TIMEOUT_MILLIS = 30_000;
     private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     private final Path run;
@@ -32,15 +32,15 @@ final class Backup implements AutoCloseable {
     private final Cluster cluster;
     private final Random random;
     private final ChaosLog log;
-    private final List<Place> originals = new ArrayList<>();
+    private final List<NodeSlot> originals = new ArrayList<>();
     private final List<Path> copies = new ArrayList<>();
-    private final List<Place> restored = new ArrayList<>();
+    private final List<NodeSlot> restored = new ArrayList<>();
     /** Acknowledged messages of a single sender, in send order. */
     private final List<String> acknowledged = new ArrayList<>();
 
     private final Set<String> unknown = new HashSet<>();
     private final long first;
-    private final Thread sender = new Thread(this::sendOn, "sends during the backup");
+    private final Thread sender = new Thread(this::keepSending, "sends during the backup");
     private volatile boolean copied;
 
     Backup(Path run, Cluster cluster, Random random, ChaosLog log) {
@@ -53,15 +53,15 @@ final class Backup implements AutoCloseable {
     }
 
     /** Sends the messages that the backup must contain, then keeps sending in the background. */
-    void begin() throws InterruptedException {
+    void start() throws InterruptedException {
         cluster.await("messages for the backup", Duration.ofSeconds(60), () -> {
             send();
-            return acknowledged.size() >= BEFORE;
+            return acknowledged.size() >= REQUIRED_MESSAGES;
         });
         sender.start();
     }
 
-    private void sendOn() {
+    private void keepSending() {
         while (!copied) {
             send();
             Clients.pause(50);
@@ -69,12 +69,12 @@ final class Backup implements AutoCloseable {
     }
 
     private void send() {
-        String text = Texts.unique(first + acknowledged.size() + unknown.size());
+        String text = TestPayloads.unique(first + acknowledged.size() + unknown.size());
         try {
-            Answer answer = cluster.any().ask("POST", queue + "/messages", text, PATIENCE_MILLIS);
-            if (answer.status() == 201) {
+            Response response = cluster.any().request("POST", queue + "/messages", text, TIMEOUT_MILLIS);
+            if (response.status() == 201) {
                 acknowledged.add(text);
-            } else if (!answer.body().contains("\"urn:raftqueue:not-applied:")) {
+            } else if (!response.body().contains("\"urn:raftqueue:not-applied:")) {
                 unknown.add(text);
             }
         } catch (HttpConnection.NotConnectedException e) {
@@ -84,7 +84,7 @@ final class Backup implements AutoCloseable {
         }
     }
 
-    void add(Place place, Path copy) {
+    void add(NodeSlot place, Path copy) {
         originals.add(place);
         copies.add(copy);
     }
@@ -93,45 +93,45 @@ final class Backup implements AutoCloseable {
      * Restores the newest copies on a bare majority of the members and starts the others empty, as the manual
      * describes.
      */
-    void restore(Duration patience) throws IOException, InterruptedException {
+    void restore(Duration timeout) throws IOException, InterruptedException {
         copied = true;
         sender.join();
         int used = originals.size() / 2 + 1;
         verify(copies.get(random.nextInt(copies.size())));
         Files.createDirectories(run.resolve("scratch"));
         Files.createDirectories(run.resolve("data"));
-        try (var lab = NetworkLab.open(cluster.places().size())) {
+        try (var lab = NetworkLab.open(cluster.slots().size())) {
             try {
                 for (int i = 0; i < originals.size(); i++) {
                     int newest = originals.size() - 1 - i;
-                    Place original = originals.get(newest);
-                    var place = new Place(run, lab, original.number(), false, original.secrets, 0, log);
-                    place.nameAs(original);
+                    NodeSlot original = originals.get(newest);
+                    var place = new NodeSlot(run, lab, original.number(), false, original.secrets, 0, log);
+                    place.copyIdentityOf(original);
                     restored.add(place);
                     if (i < used) {
                         Files.move(copies.get(newest), place.directory());
                     } else {
-                        place.begin(Begin.through(restored.get(0)));
+                        place.startMode(StartMode.through(restored.get(0)));
                     }
                 }
-                log.say("  restored elsewhere: " + restored.subList(0, used) + ", empty: "
+                log.info("  restored elsewhere: " + restored.subList(0, used) + ", empty: "
                         + restored.subList(used, restored.size()));
-                restored.forEach(Place::start);
+                restored.forEach(NodeSlot::start);
                 cluster.await(
                         () -> "restored members ready: " + readiness(),
-                        patience,
-                        () -> restored.stream().allMatch(Place::isReady));
-                check("restored", restored.get(random.nextInt(restored.size())), BEFORE);
-                findsNothingTwice(restored.get(random.nextInt(restored.size())));
+                        timeout,
+                        () -> restored.stream().allMatch(NodeSlot::isReady));
+                check("restored", restored.get(random.nextInt(restored.size())), REQUIRED_MESSAGES);
+                checkNoDuplicates(restored.get(random.nextInt(restored.size())));
             } finally {
-                for (Place place : restored) {
+                for (NodeSlot place : restored) {
                     place.close();
                 }
             }
         }
         check("not restored", cluster.any(), acknowledged.size());
-        cluster.await("the queue of the backup deleted", patience, () -> {
-            int status = cluster.any().ask("DELETE", queue, PATIENCE_MILLIS).status();
+        cluster.await("the queue of the backup deleted", timeout, () -> {
+            int status = cluster.any().request("DELETE", queue, TIMEOUT_MILLIS).status();
             return status == 204 || status == 404;
         });
     }
@@ -152,48 +152,48 @@ final class Backup implements AutoCloseable {
     }
 
     /** Drains the backup's queue in this cluster and compares it with what was sent. */
-    private void check(String which, Place place, int least) throws IOException {
+    private void check(String label, NodeSlot place, int minimum) throws IOException {
         List<String> found = new ArrayList<>();
-        List<String> some;
+        List<String> batch;
         do {
-            Answer answer = place.ask("POST", queue + "/receive?max=100", PATIENCE_MILLIS);
-            if (answer.status() != 200 && answer.status() != 204) {
-                throw new NotRecoveredException("the " + which + " cluster responded with " + answer);
+            Response response = place.request("POST", queue + "/receive?max=100", TIMEOUT_MILLIS);
+            if (response.status() != 200 && response.status() != 204) {
+                throw new NotRecoveredException("the " + label + " cluster responded with " + response);
             }
-            some = Texts.in(answer);
-            found.addAll(some);
-        } while (!some.isEmpty());
+            batch = TestPayloads.in(response);
+            found.addAll(batch);
+        } while (!batch.isEmpty());
         List<String> known =
                 found.stream().filter(text -> !unknown.contains(text)).toList();
-        boolean right = known.size() >= least
+        boolean valid = known.size() >= minimum
                 && known.size() <= acknowledged.size()
                 && known.equals(acknowledged.subList(0, known.size()));
-        log.say("  %s: %d of %d messages, %d before the copies"
-                .formatted(which, known.size(), acknowledged.size(), BEFORE));
-        if (!right) {
+        log.info("  %s: %d of %d messages, %d before the copies"
+                .formatted(label, known.size(), acknowledged.size(), REQUIRED_MESSAGES));
+        if (!valid) {
             throw new NotRecoveredException("%s: of %d messages, the first %d are required, but found %d: %s"
                     .formatted(
-                            which,
+                            label,
                             acknowledged.size(),
-                            least,
+                            minimum,
                             known.size(),
-                            known.stream().map(Texts::brief).toList()));
+                            known.stream().map(TestPayloads::brief).toList()));
         }
     }
 
     /** Checks that the queue shared by the other clients has no duplicates. */
-    private static void findsNothingTwice(Place place) throws IOException {
+    private static void checkNoDuplicates(NodeSlot place) throws IOException {
         Set<String> values = new HashSet<>();
-        Answer answer;
+        Response response;
         do {
-            answer = place.ask("POST", "/queues/default/receive?max=100", PATIENCE_MILLIS);
-            Matcher value = VALUE.matcher(answer.body());
+            response = place.request("POST", "/queues/default/receive?max=100", TIMEOUT_MILLIS);
+            Matcher value = VALUE.matcher(response.body());
             while (value.find()) {
                 if (!values.add(value.group(1))) {
                     throw new NotRecoveredException("duplicate in the restored cluster: " + value.group(1));
                 }
             }
-        } while (answer.status() == 200);
+        } while (response.status() == 200);
     }
 
     @Override
@@ -203,8 +203,8 @@ final class Backup implements AutoCloseable {
             sender.join();
         }
         for (Path copy : copies) {
-            Place.delete(copy);
+            NodeSlot.delete(copy);
         }
-        Place.delete(run);
+        NodeSlot.delete(run);
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 @Tag("campaign")
 class ChaosIT {
     @Test
-    void nothingIsLostDoubledReorderedOrWronglyEmpty() throws Exception {
+    void nothingIsLostDuplicatedReorderedOrWronglyEmpty() throws Exception {
         var settings = new ChaosRun.Settings(
                 Double.parseDouble(System.getProperty("chaos.minutes", "2")),
                 Long.getLong("chaos.seed", 1),
@@ -38,12 +38,12 @@ class ChaosIT {
         Report report = run.run();
 
         System.out.println(report);
-        if (report.verdicts().isEmpty()) {
+        if (report.violations().isEmpty()) {
             for (String part : new String[] {"data", "scratch", "history"}) {
-                Place.delete(directory.resolve(part));
+                NodeSlot.delete(directory.resolve(part));
             }
         }
-        assertThat(report.verdicts())
+        assertThat(report.violations())
                 .as("seed %d; logs and data are in %s", settings.seed(), directory)
                 .isEmpty();
         assertThat(report.invalid())

@@ -11,7 +11,7 @@ import java.time.Duration;
 /** A timestamped event log that can be read during the run. */
 final class ChaosLog {
     private final Path file;
-    private final long began = System.nanoTime();
+    private final long start = System.nanoTime();
 
     ChaosLog(Path file) {
         this.file = file;
@@ -21,15 +21,16 @@ final class ChaosLog {
         return file;
     }
 
-    void say(String text) {
-        Duration since = Duration.ofNanos(System.nanoTime() - began);
+    void info(String text) {
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
         append(
                 file,
-                "%3d:%02d.%03d %s%n".formatted(since.toMinutes(), since.toSecondsPart(), since.toMillisPart(), text));
+                "%3d:%02d.%03d %s%n"
+                        .formatted(elapsed.toMinutes(), elapsed.toSecondsPart(), elapsed.toMillisPart(), text));
     }
 
     /** Appends text that is too long for the log to a file next to it. */
-    void keep(String name, String text) {
+    void attach(String name, String text) {
         append(file.resolveSibling(name), text + System.lineSeparator());
     }
 

@@ -3,7 +3,7 @@ package io.raftqueue.server.chaos;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
 import io.raftqueue.server.chaos.Cluster.NotRecoveredException;
-import io.raftqueue.server.chaos.FaultKind.Need;
+import io.raftqueue.server.chaos.FaultKind.Requirement;
 import io.raftqueue.server.faults.FakeClock;
 import io.raftqueue.server.faults.FaultyDisk;
 import io.raftqueue.server.faults.NetworkLab;
@@ -31,7 +31,7 @@ final class ChaosRun {
     /**
      * The maximum time without an acknowledgement during a rolling restart, enough for an election on a busy machine.
      */
-    private static final long LONGEST_GAP_MILLIS = 15_000;
+    private static final long MAX_GAP_MILLIS = 15_000;
 
     /**
      * The settings of a run.
@@ -47,24 +47,24 @@ final class ChaosRun {
             return minutes < 10;
         }
 
-        int floorPerKind() {
+        int minFaultsPerKind() {
             return (int) Math.floor(5 * Math.min(60, minutes) / 60);
         }
 
         /** Sleeps for a random time of up to the given number of seconds. */
         void hold(Random random, int atMostSeconds) throws InterruptedException {
-            int most = brief() ? Math.min(atMostSeconds, 3) : atMostSeconds;
-            TimeUnit.MILLISECONDS.sleep(300 + random.nextInt(1_000 * most - 300));
+            int maxSeconds = brief() ? Math.min(atMostSeconds, 3) : atMostSeconds;
+            TimeUnit.MILLISECONDS.sleep(300 + random.nextInt(1_000 * maxSeconds - 300));
         }
     }
 
     private final Settings settings;
     private final Path directory;
     private final ChaosLog log;
-    private final List<String> verdicts = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
     private final List<String> skipped = new ArrayList<>();
     private final Map<FaultKind, Integer> faults = new EnumMap<>(FaultKind.class);
-    private Optional<Ending> ending = Optional.empty();
+    private Optional<FinalChecks> finalChecks = Optional.empty();
     private Optional<Secrets> secrets = Optional.empty();
 
     ChaosRun(Settings settings, Path directory) {
@@ -81,67 +81,68 @@ final class ChaosRun {
         if (settings.tls()) {
             secrets = Optional.of(Secrets.create(directory.resolve("certs")));
         }
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         int leaderChanges;
         int processesEnded;
         Operator operator;
         try (var lab = NetworkLab.open(settings.nodes() + 1);
                 var cluster =
                         new Cluster(directory, lab, settings.nodes(), secrets, JAVA_SENDS_PER_SECOND, random, log)) {
-            log.say(settings + ", " + lab.describe());
-            List<FaultKind> kinds = possible(lab);
+            log.info(settings + ", " + lab.describe());
+            List<FaultKind> kinds = supportedKinds(lab);
             operator = new Operator(directory, cluster, lab, random, log, settings);
-            cluster.begin(RECOVERY);
-            try (var watch = new Watch(cluster);
+            cluster.bootstrap(RECOVERY);
+            try (var watch = new InvariantMonitor(cluster);
                     NodeProcess clients = startHttpClients(lab)) {
                 try {
-                    trouble(
+                    injectFaults(
                             cluster,
-                            new Faults(cluster, operator, lab, random, log, settings),
+                            new FaultInjector(cluster, operator, lab, random, log, settings),
                             kinds,
                             random,
                             watch,
                             clients);
-                    log.say("healed; waiting for the cluster to settle");
+                    log.info("healed; waiting for the cluster to settle");
                     cluster.awaitSettled(RECOVERY);
                     stopClients();
                     watch.close();
-                    var end = new Ending(directory, cluster, lab, log, settings);
-                    ending = Optional.of(end);
+                    var end = new FinalChecks(directory, cluster, lab, log, settings);
+                    finalChecks = Optional.of(end);
                     end.run(clients);
                 } catch (NotRecoveredException e) {
-                    log.say("NOT RECOVERED: " + e.getMessage());
-                    verdicts.add(e.getMessage());
+                    log.info("NOT RECOVERED: " + e.getMessage());
+                    violations.add(e.getMessage());
                     stopClients();
                 }
                 leaderChanges = watch.leaderChanges();
                 processesEnded = cluster.processesEnded();
-                verdicts.addAll(watch.verdicts());
-                log.keep("nodes.log", clients.toString());
+                violations.addAll(watch.violations());
+                log.attach("nodes.log", clients.toString());
             }
         } finally {
-            secrets.ifPresent(Secrets::forget);
+            secrets.ifPresent(Secrets::disable);
         }
-        return report(operator, leaderChanges, processesEnded, Duration.ofNanos(System.nanoTime() - began));
+        return report(operator, leaderChanges, processesEnded, Duration.ofNanos(System.nanoTime() - start));
     }
 
-    private List<FaultKind> possible(NetworkLab lab) throws IOException {
+    private List<FaultKind> supportedKinds(NetworkLab lab) throws IOException {
         List<FaultKind> kinds = new ArrayList<>(settings.kinds());
-        leaveOut(kinds, Need.NETWORK, lab.canCut(), lab.describe());
-        leaveOut(kinds, Need.DISK, FaultyDisk.isAvailable(), "no C compiler for the fsync shim");
-        leaveOut(kinds, Need.CLOCK, FakeClock.isAvailable(), "no C compiler for the clock shim");
-        skipped.forEach(log::say);
+        skipUnless(kinds, Requirement.NETWORK, lab.canCut(), lab.describe());
+        skipUnless(kinds, Requirement.DISK, FaultyDisk.isAvailable(), "no C compiler for the fsync shim");
+        skipUnless(kinds, Requirement.CLOCK, FakeClock.isAvailable(), "no C compiler for the clock shim");
+        skipped.forEach(log::info);
         kinds.forEach(kind -> faults.put(kind, 0));
         return kinds;
     }
 
-    private void leaveOut(List<FaultKind> kinds, Need need, boolean possible, String why) {
-        if (kinds.stream().anyMatch(kind -> kind.need() == need) && !Prerequisites.optional(possible, why)) {
+    private void skipUnless(List<FaultKind> kinds, Requirement requirement, boolean possible, String reason) {
+        if (kinds.stream().anyMatch(kind -> kind.requirement() == requirement)
+                && !Prerequisites.optional(possible, reason)) {
             kinds.removeIf(kind -> {
-                if (kind.need() == need) {
-                    skipped.add("SKIPPED: " + kind + " (" + why + ")");
+                if (kind.requirement() == requirement) {
+                    skipped.add("SKIPPED: " + kind + " (" + reason + ")");
                 }
-                return kind.need() == need;
+                return kind.requirement() == requirement;
             });
         }
     }
@@ -149,7 +150,7 @@ final class ChaosRun {
     private NodeProcess startHttpClients(NetworkLab lab) {
         String nodes = String.join(
                 ",", IntStream.range(0, lab.nodes()).mapToObj(lab::httpAddress).toList());
-        Launch inTheHub = new Launch(lab.hubPrefix(), Map.of(), List.of(), List.of(), Optional.empty());
+        Launch hubLaunch = new Launch(lab.hubPrefix(), Map.of(), List.of(), List.of(), Optional.empty());
         return NodeProcess.start(
                 directory,
                 "-history=%s -stop=%s -first=0 -rate=%d -nodes=%s"
@@ -158,49 +159,58 @@ final class ChaosRun {
                                 directory.resolve("stop"),
                                 HTTP_SENDS_PER_SECOND,
                                 nodes),
-                inTheHub.withJvmFlags(secrets.map(Secrets::jvmFlags).orElse(List.of()))
+                hubLaunch
+                        .withJvmFlags(secrets.map(Secrets::jvmFlags).orElse(List.of()))
                         .running(HttpClients.class));
     }
 
-    private void trouble(
-            Cluster cluster, Faults strikes, List<FaultKind> kinds, Random random, Watch watch, NodeProcess clients)
+    private void injectFaults(
+            Cluster cluster,
+            FaultInjector injector,
+            List<FaultKind> kinds,
+            Random random,
+            InvariantMonitor watch,
+            NodeProcess clients)
             throws IOException, InterruptedException {
-        var accidents = new Deck(kinds.stream().filter(kind -> !kind.isStep()).toList(), random);
-        var steps = new Deck(kinds.stream().filter(FaultKind::isStep).toList(), random);
+        var failures =
+                new FaultDeck(kinds.stream().filter(kind -> !kind.isStep()).toList(), random);
+        var steps = new FaultDeck(kinds.stream().filter(FaultKind::isStep).toList(), random);
         boolean step = false;
-        long began = System.nanoTime();
-        long least = (long) (settings.minutes() * TimeUnit.MINUTES.toNanos(1));
-        while (System.nanoTime() - began < least || !seenEnough(watch) && System.nanoTime() - began < 3 * least) {
-            strikes.undo(false);
-            step = accidents.isNone() || !step && !steps.isNone();
-            FaultKind kind = strikes.possible((step ? steps : accidents).next());
+        long start = System.nanoTime();
+        long minNanos = (long) (settings.minutes() * TimeUnit.MINUTES.toNanos(1));
+        while (System.nanoTime() - start < minNanos
+                || !hasEnoughCoverage(watch) && System.nanoTime() - start < 3 * minNanos) {
+            injector.undo(false);
+            step = failures.isEmpty() || !step && !steps.isEmpty();
+            FaultKind kind = injector.resolve((step ? steps : failures).next());
             // Operator steps wait for a settled cluster, because putting a second directory at risk could lose the
             // majority. One in four failures is injected while the cluster is still recovering from the previous one.
             if (step || random.nextInt(4) > 0) {
                 cluster.awaitSettled(RECOVERY);
             }
             TimeUnit.MILLISECONDS.sleep(random.nextInt(settings.brief() ? 500 : 8_000));
-            log.say(kind + " (leader " + cluster.leaderNow().map(Place::id).orElse("none") + ", " + lastLine(clients)
-                    + ")");
-            strikes.strike(kind);
+            log.info(kind + " (leader "
+                    + cluster.currentLeader().map(NodeSlot::id).orElse("none") + ", " + lastLine(clients) + ")");
+            injector.inject(kind);
             faults.merge(kind, 1, Integer::sum);
-            for (Place place : cluster.members()) {
-                if (!place.isRunning()) {
-                    throw new NotRecoveredException(place + " exited unexpectedly: " + place.process());
+            for (NodeSlot slot : cluster.members()) {
+                if (!slot.isRunning()) {
+                    throw new NotRecoveredException(slot + " exited unexpectedly: " + slot.process());
                 }
             }
             if (!clients.isAlive()) {
                 throw new NotRecoveredException("the HTTP clients exited: " + clients);
             }
         }
-        strikes.undo(true);
+        injector.undo(true);
     }
 
-    private boolean seenEnough(Watch watch) {
-        return watch.leaderChanges() >= Report.LEAST_LEADER_CHANGES
+    private boolean hasEnoughCoverage(InvariantMonitor watch) {
+        return watch.leaderChanges() >= Report.MIN_LEADER_CHANGES
                 && faults.entrySet().stream()
                         .allMatch(e -> e.getValue()
-                                >= Math.max(settings.floorPerKind(), e.getKey().isStep() ? 1 : 0));
+                                >= Math.max(
+                                        settings.minFaultsPerKind(), e.getKey().isStep() ? 1 : 0));
     }
 
     private static String lastLine(NodeProcess clients) {
@@ -220,13 +230,14 @@ final class ChaosRun {
             files = found.sorted().toList();
         }
         History history = History.of(files);
-        verdicts.addAll(history.verdicts(ending.map(Ending::drained).orElse(false)));
+        violations.addAll(
+                history.violations(finalChecks.map(FinalChecks::drained).orElse(false)));
         long gap = operator.rollingRestarts().stream()
                 .mapToLong(restarts -> history.longestGapMillis(restarts.from(), restarts.to()))
                 .max()
                 .orElse(0);
-        if (gap > LONGEST_GAP_MILLIS) {
-            verdicts.add("a rolling restart stopped the cluster: nothing was acknowledged for " + gap + " ms");
+        if (gap > MAX_GAP_MILLIS) {
+            violations.add("a rolling restart stopped the cluster: nothing was acknowledged for " + gap + " ms");
         }
         var report = new Report(
                 settings,
@@ -238,8 +249,8 @@ final class ChaosRun {
                 operator.longestUntilReady(),
                 gap,
                 history,
-                verdicts);
-        log.say(System.lineSeparator() + report);
+                violations);
+        log.info(System.lineSeparator() + report);
         return report;
     }
 

@@ -10,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
  * The client threads of one process. They stop when the stop file appears, and the process exits when its parent does.
  */
 final class Clients {
-    private static final long LOOK_NANOS = 200_000_000;
+    private static final long POLL_NANOS = 200_000_000;
     private static final long REPORT_NANOS = 2_000_000_000;
 
     private final Path stopFile;
@@ -24,15 +24,15 @@ final class Clients {
     }
 
     /** One client call, including the pause before the next. */
-    interface Turn {
-        void once();
+    interface Step {
+        void runOnce();
     }
 
-    void run(String name, Turn turn) {
+    void run(String name, Step step) {
         var thread = new Thread(
                 () -> {
                     while (!stopped) {
-                        turn.once();
+                        step.runOnce();
                     }
                 },
                 name);
@@ -46,7 +46,7 @@ final class Clients {
     }
 
     /** Halts this process when its parent exits for any reason. */
-    static void endWithParent() {
+    static void exitWithParent() {
         ProcessHandle.current()
                 .parent()
                 .orElseThrow()
@@ -67,10 +67,10 @@ final class Clients {
      *
      * @param onStopped runs after all clients have stopped and before that is reported
      */
-    void awaitStop(Runnable last) throws InterruptedException {
+    void awaitStop(Runnable onStopped) throws InterruptedException {
         long reported = System.nanoTime();
         while (!Files.exists(stopFile)) {
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_NANOS);
             if (System.nanoTime() - reported >= REPORT_NANOS) {
                 reported = System.nanoTime();
                 System.out.println(history);
@@ -80,7 +80,7 @@ final class Clients {
         for (Thread thread : threads) {
             thread.join();
         }
-        last.run();
+        onStopped.run();
         System.out.println("clients stopped " + history);
     }
 }

@@ -17,10 +17,10 @@ import java.util.function.Supplier;
 
 /** The members of the cluster, plus one spare slot for members that join and leave. */
 final class Cluster implements AutoCloseable {
-    private static final long LOOK_MILLIS = 100;
+    private static final long POLL_MILLIS = 100;
 
-    private final List<Place> places = new ArrayList<>();
-    private final List<Place> members = new ArrayList<>();
+    private final List<NodeSlot> slots = new ArrayList<>();
+    private final List<NodeSlot> members = new ArrayList<>();
     private final Random random;
 
     /**
@@ -32,102 +32,102 @@ final class Cluster implements AutoCloseable {
         int programs = (nodes + 1) / 3;
         for (int i = 0; i < lab.nodes(); i++) {
             boolean embedded = i % 3 == 1 && i < nodes;
-            places.add(new Place(run, lab, i, embedded, secrets, Math.max(1, rate / programs), log));
+            slots.add(new NodeSlot(run, lab, i, embedded, secrets, Math.max(1, rate / programs), log));
         }
-        members.addAll(places.subList(0, nodes));
+        members.addAll(slots.subList(0, nodes));
     }
 
     /** Starts the initial members, with either -members or -leader and -paddr, and waits until they form a cluster. */
-    void begin(Duration patience) throws InterruptedException {
+    void bootstrap(Duration timeout) throws InterruptedException {
         if (random.nextBoolean()) {
-            Begin all = Begin.members(members);
-            members.forEach(place -> place.begin(all));
+            StartMode all = StartMode.members(members);
+            members.forEach(slot -> slot.startMode(all));
         } else {
-            members.forEach(place -> place.begin(Begin.through(members.get(0))));
-            members.get(0).begin(Begin.LEADER);
+            members.forEach(slot -> slot.startMode(StartMode.through(members.get(0))));
+            members.get(0).startMode(StartMode.LEADER);
         }
-        members.forEach(Place::start);
-        awaitSettled(patience);
+        members.forEach(NodeSlot::start);
+        awaitSettled(timeout);
     }
 
     /** Returns the number of processes that were killed or stopped with SIGTERM. */
     int processesEnded() {
-        return places.stream().mapToInt(Place::processesEnded).sum();
+        return slots.stream().mapToInt(NodeSlot::processesEnded).sum();
     }
 
-    List<Place> places() {
-        return places;
+    List<NodeSlot> slots() {
+        return slots;
     }
 
-    List<Place> members() {
+    List<NodeSlot> members() {
         return members;
     }
 
     /** Returns a slot without a member, if there is one. */
-    Optional<Place> freePlace() {
-        return places.stream().filter(place -> !members.contains(place)).findFirst();
+    Optional<NodeSlot> freeSlot() {
+        return slots.stream().filter(slot -> !members.contains(slot)).findFirst();
     }
 
-    List<Place> shuffled() {
-        List<Place> places = new ArrayList<>(members);
-        Collections.shuffle(places, random);
-        return places;
+    List<NodeSlot> shuffled() {
+        List<NodeSlot> slots = new ArrayList<>(members);
+        Collections.shuffle(slots, random);
+        return slots;
     }
 
-    Place any() {
+    NodeSlot any() {
         return members.get(random.nextInt(members.size()));
     }
 
     /** Returns the leader, if there is one, half of the time, and otherwise a random member. */
-    Place anyPreferringTheLeader() {
-        return random.nextBoolean() ? leaderNow().orElseGet(this::any) : any();
+    NodeSlot anyPreferringTheLeader() {
+        return random.nextBoolean() ? currentLeader().orElseGet(this::any) : any();
     }
 
-    Place otherThan(Place place) {
-        List<Place> others = new ArrayList<>(members);
-        others.remove(place);
+    NodeSlot otherThan(NodeSlot slot) {
+        List<NodeSlot> others = new ArrayList<>(members);
+        others.remove(slot);
         return others.get(random.nextInt(others.size()));
     }
 
-    Optional<Place> leaderNow() {
-        Optional<Place> found = Optional.empty();
+    Optional<NodeSlot> currentLeader() {
+        Optional<NodeSlot> found = Optional.empty();
         long term = -1;
-        for (Place place : members) {
-            JsonNode stats = place.isRunning() ? place.stats() : null;
+        for (NodeSlot slot : members) {
+            JsonNode stats = slot.isRunning() ? slot.stats() : null;
             if (stats != null
                     && stats.path("state").asText().equals("Leader")
                     && stats.path("term").asLong() > term) {
                 term = stats.path("term").asLong();
-                found = Optional.of(place);
+                found = Optional.of(slot);
             }
         }
         return found;
     }
 
-    Place awaitLeader(Duration patience) throws InterruptedException {
-        await("a leader", patience, () -> leaderNow().isPresent());
-        return leaderNow().orElseGet(this::any);
+    NodeSlot awaitLeader(Duration timeout) throws InterruptedException {
+        await("a leader", timeout, () -> currentLeader().isPresent());
+        return currentLeader().orElseGet(this::any);
     }
 
     /** Waits until every member is running, is a voter and has caught up, and all agree on the configuration. */
-    void awaitSettled(Duration patience) throws InterruptedException {
-        await("all members up, voters, caught up", patience, this::isSettled);
+    void awaitSettled(Duration timeout) throws InterruptedException {
+        await("all members up, voters, caught up", timeout, this::isSettled);
     }
 
     boolean isSettled() {
         Set<String> views = new HashSet<>();
-        for (Place place : members) {
-            if (!place.isRunning()) {
+        for (NodeSlot slot : members) {
+            if (!slot.isRunning()) {
                 return false;
             }
-            JsonNode stats = place.stats();
+            JsonNode stats = slot.stats();
             String configuration = stats.path("latest_configuration").asText();
             views.add(stats.path("cluster").asText() + stats.path("leader").asText() + configuration);
-            boolean allThere = members.stream()
+            boolean allListed = members.stream()
                     .allMatch(m -> configuration.contains("ID:" + m.id() + " Address:" + m.raftAddress() + "}"));
             if (configuration.split("Suffrage:Voter", -1).length - 1 != members.size()
-                    || !allThere
-                    || !place.isReady()) {
+                    || !allListed
+                    || !slot.isReady()) {
                 return false;
             }
         }
@@ -138,21 +138,21 @@ final class Cluster implements AutoCloseable {
         boolean holds() throws IOException;
     }
 
-    void await(String what, Duration patience, Condition condition) throws InterruptedException {
-        await(() -> what, patience, condition);
+    void await(String description, Duration timeout, Condition condition) throws InterruptedException {
+        await(() -> description, timeout, condition);
     }
 
     /**
      * @param description evaluated only on timeout
      */
-    void await(Supplier<String> what, Duration patience, Condition condition) throws InterruptedException {
-        long deadline = System.nanoTime() + patience.toNanos();
+    void await(Supplier<String> description, Duration timeout, Condition condition) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
         while (!holds(condition)) {
             if (System.nanoTime() > deadline) {
                 throw new NotRecoveredException(
-                        "not within " + patience.toSeconds() + " s: " + what.get() + "; " + this);
+                        "not within " + timeout.toSeconds() + " s: " + description.get() + "; " + this);
             }
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
@@ -160,7 +160,7 @@ final class Cluster implements AutoCloseable {
     private static boolean holds(Condition condition) {
         try {
             return condition.holds();
-        } catch (IOException notNow) {
+        } catch (IOException unavailable) {
             return false;
         }
     }
@@ -177,9 +177,9 @@ final class Cluster implements AutoCloseable {
     @Override
     public String toString() {
         var text = new StringBuilder();
-        for (Place place : members) {
-            JsonNode stats = place.isRunning() ? place.stats() : null;
-            text.append(place).append(": ");
+        for (NodeSlot slot : members) {
+            JsonNode stats = slot.isRunning() ? slot.stats() : null;
+            text.append(slot).append(": ");
             if (stats == null) {
                 text.append("down; ");
             } else {
@@ -198,8 +198,8 @@ final class Cluster implements AutoCloseable {
 
     @Override
     public void close() throws IOException, InterruptedException {
-        for (Place place : places) {
-            place.close();
+        for (NodeSlot slot : slots) {
+            slot.close();
         }
     }
 }

@@ -21,14 +21,14 @@ final class DeliveryChecker {
     private final int maxDeliveries;
     private final Map<Long, Job> jobs = new HashMap<>();
     private final Map<String, TreeMap<Long, Job>> groups = new HashMap<>();
-    private final List<String> verdicts = new ArrayList<>();
-    private int asking;
-    private int lost;
+    private final List<String> violations = new ArrayList<>();
+    private int leasesInFlight;
+    private int unknownLeases;
     private long leases;
-    private long again;
+    private long redeliveries;
 
     /** How a worker settles a delivery. */
-    enum End {
+    enum Settlement {
         ACK,
         NACK,
         RELEASE,
@@ -59,17 +59,17 @@ final class DeliveryChecker {
     static final class Delivery {
         private final Job job;
         private final int count;
-        private final long asked;
-        private final long answered;
-        private long lastsUntil;
-        private @Nullable End end;
+        private final long requestedAt;
+        private final long responded;
+        private long leaseExpiry;
+        private @Nullable Settlement settlement;
 
-        private Delivery(Job job, int count, long asked, long answered, long lastsUntil) {
+        private Delivery(Job job, int count, long requestedAt, long responded, long leaseExpiry) {
             this.job = job;
             this.count = count;
-            this.asked = asked;
-            this.answered = answered;
-            this.lastsUntil = lastsUntil;
+            this.requestedAt = requestedAt;
+            this.responded = responded;
+            this.leaseExpiry = leaseExpiry;
         }
     }
 
@@ -77,7 +77,7 @@ final class DeliveryChecker {
         this.maxDeliveries = maxDeliveries;
     }
 
-    synchronized void sendBegins(long value, @Nullable String group) {
+    synchronized void onSendStart(long value, @Nullable String group) {
         Job job = new Job(value, group);
         jobs.put(value, job);
         if (group != null) {
@@ -85,27 +85,27 @@ final class DeliveryChecker {
         }
     }
 
-    synchronized void sent(long value, String id) {
-        has(jobs.get(value), id);
+    synchronized void onSent(long value, String id) {
+        recordId(jobs.get(value), id);
     }
 
-    private void has(Job job, String id) {
+    private void recordId(Job job, String id) {
         if (job.id != null && !job.id.equals(id)) {
-            wrong(job, "was sent with a key and is stored as " + job.id + " and as " + id);
+            addViolation(job, "was sent with a key and is stored as " + job.id + " and as " + id);
         }
         job.id = id;
     }
 
-    synchronized void leaseBegins() {
-        asking++;
+    synchronized void onLeaseStart() {
+        leasesInFlight++;
     }
 
     /**
      * @param responded false if the outcome of the request is unknown
      */
-    synchronized void leaseEnded(boolean answered) {
-        asking--;
-        lost += answered ? 0 : 1;
+    synchronized void onLeaseEnd(boolean responded) {
+        leasesInFlight--;
+        unknownLeases += responded ? 0 : 1;
     }
 
     /**
@@ -113,19 +113,20 @@ final class DeliveryChecker {
      *
      * @param requestedAt when the request started; the lease started no earlier
      */
-    synchronized Delivery leased(long value, String id, int count, long asked, long answered, long leaseNanos) {
+    synchronized Delivery onDelivery(
+            long value, String id, int count, long requestedAt, long responded, long leaseNanos) {
         Job job = jobs.get(value);
         if (job == null) {
             job = new Job(value, null);
-            wrong(job, "was delivered but never sent");
+            addViolation(job, "was delivered but never sent");
         }
-        has(job, id);
-        var delivery = new Delivery(job, count, asked, answered, asked + leaseNanos);
+        recordId(job, id);
+        var delivery = new Delivery(job, count, requestedAt, responded, requestedAt + leaseNanos);
         if (count > maxDeliveries) {
-            wrong(job, "had delivery " + count + " of " + maxDeliveries);
+            addViolation(job, "had delivery " + count + " of " + maxDeliveries);
         }
-        if (job.acked != null && (asked > job.ackedAt || count > job.acked.count)) {
-            wrong(job, "was redelivered after its ack was confirmed");
+        if (job.acked != null && (requestedAt > job.ackedAt || count > job.acked.count)) {
+            addViolation(job, "was redelivered after its ack was confirmed");
         }
         Set<Integer> before = new HashSet<>();
         for (Delivery other : job.deliveries) {
@@ -134,52 +135,53 @@ final class DeliveryChecker {
                 before.add(other.count);
             }
         }
-        if (count - 1 > before.size() + lost + asking) {
-            wrong(job, "had delivery count " + count + " after " + before.size() + " deliveries");
+        if (count - 1 > before.size() + unknownLeases + leasesInFlight) {
+            addViolation(job, "had delivery count " + count + " after " + before.size() + " deliveries");
         }
         job.deliveries.add(delivery);
         leases++;
-        again += count > 1 ? 1 : 0;
-        inTurn(delivery);
+        redeliveries += count > 1 ? 1 : 0;
+        checkGroupOrder(delivery);
         return delivery;
     }
 
     private void compare(Delivery one, Delivery two) {
         Delivery first = one.count <= two.count ? one : two;
         Delivery second = first == one ? two : one;
-        if (first.end == null && first.count == second.count) {
-            wrong(first.job, "was delivered twice with delivery count " + first.count);
-        } else if (first.end == null && second.answered < first.lastsUntil) {
-            wrong(
+        if (first.settlement == null && first.count == second.count) {
+            addViolation(first.job, "was delivered twice with delivery count " + first.count);
+        } else if (first.settlement == null && second.responded < first.leaseExpiry) {
+            addViolation(
                     first.job,
-                    "was redelivered " + (first.lastsUntil - second.answered) / 1_000_000
+                    "was redelivered " + (first.leaseExpiry - second.responded) / 1_000_000
                             + " ms before its lease expired");
         }
     }
 
     /** Checks that within a group no message is delivered before its predecessors are done, or after its successor. */
-    private void inTurn(Delivery delivery) {
+    private void checkGroupOrder(Delivery delivery) {
         Job job = delivery.job;
         if (job.group == null) {
             return;
         }
         TreeMap<Long, Job> group = groups.get(job.group);
         Map.Entry<Long, Job> next = group.higherEntry(job.value);
-        if (next != null && next.getValue().deliveries.stream().anyMatch(other -> other.answered < delivery.asked)) {
-            wrong(job, "was delivered after " + next.getKey() + ", the next of its group");
+        if (next != null
+                && next.getValue().deliveries.stream().anyMatch(other -> other.responded < delivery.requestedAt)) {
+            addViolation(job, "was delivered after " + next.getKey() + ", the next of its group");
         }
         Map.Entry<Long, Job> last = group.lowerEntry(job.value);
         if (last != null
                 && last.getValue().deliveries.stream()
-                        .anyMatch(other -> other.end == null && delivery.answered < other.lastsUntil)) {
-            wrong(job, "was delivered while " + last.getKey() + " of its group was leased");
+                        .anyMatch(other -> other.settlement == null && delivery.responded < other.leaseExpiry)) {
+            addViolation(job, "was delivered while " + last.getKey() + " of its group was leased");
         }
     }
 
     /** Records that a worker starts to settle a delivery, which may take effect at any time from now on. */
-    synchronized void settles(Delivery delivery, End end) {
-        delivery.end = end;
-        delivery.job.rejected |= end == End.REJECT;
+    synchronized void onSettleStart(Delivery delivery, Settlement settlement) {
+        delivery.settlement = settlement;
+        delivery.job.rejected |= settlement == Settlement.REJECT;
     }
 
     /**
@@ -187,23 +189,23 @@ final class DeliveryChecker {
      *
      * @param stale whether the receipt was stale because the message was redelivered or dead-lettered
      */
-    synchronized void settled(Delivery delivery, boolean stale, long now) {
+    synchronized void onSettled(Delivery delivery, boolean stale, long now) {
         Job job = delivery.job;
         if (stale) {
-            if (now < delivery.lastsUntil) {
-                wrong(job, "had a stale receipt before its lease expired");
+            if (now < delivery.leaseExpiry) {
+                addViolation(job, "had a stale receipt before its lease expired");
             }
-        } else if (delivery.end == End.ACK) {
+        } else if (delivery.settlement == Settlement.ACK) {
             job.acked = delivery;
             job.ackedAt = now;
             if (job.deliveries.stream().anyMatch(other -> other.count > delivery.count)) {
-                wrong(job, "was acknowledged by one worker after delivery to another");
+                addViolation(job, "was acknowledged by one worker after delivery to another");
             }
         }
     }
 
-    synchronized void extended(Delivery delivery, long asked, long leaseNanos) {
-        delivery.lastsUntil = Math.max(delivery.lastsUntil, asked + leaseNanos);
+    synchronized void onExtended(Delivery delivery, long requestedAt, long leaseNanos) {
+        delivery.leaseExpiry = Math.max(delivery.leaseExpiry, requestedAt + leaseNanos);
     }
 
     /**
@@ -212,35 +214,36 @@ final class DeliveryChecker {
      * @param dead the delivery count of each dead-lettered message
      * @param stored the total number of sends that the queue reports
      */
-    synchronized List<String> end(Map<Long, Integer> dead, long stored) {
+    synchronized List<String> finish(Map<Long, Integer> dead, long stored) {
         if (stored != jobs.size()) {
-            verdicts.add(jobs.size() + " messages were sent, each with a key, and " + stored + " were stored");
+            violations.add(jobs.size() + " messages were sent, each with a key, and " + stored + " were stored");
         }
         for (Job job : jobs.values()) {
             Integer deliveries = dead.get(job.value);
             if (deliveries == null && job.acked == null) {
-                wrong(job, "is lost");
+                addViolation(job, "is lost");
             } else if (deliveries != null && job.acked != null) {
-                wrong(job, "is dead-lettered although it was acknowledged");
+                addViolation(job, "is dead-lettered although it was acknowledged");
             } else if (deliveries != null && deliveries < maxDeliveries && !job.rejected) {
-                wrong(job, "is dead-lettered after " + deliveries + " deliveries without being rejected");
+                addViolation(job, "is dead-lettered after " + deliveries + " deliveries without being rejected");
             }
         }
-        return List.copyOf(verdicts);
+        return List.copyOf(violations);
     }
 
     /** Returns stats that show how much the run exercised. */
-    synchronized Map<String, Long> figures() {
-        Map<String, Long> figures = new TreeMap<>();
-        figures.put("leases", leases);
-        figures.put("redeliveries", again);
-        figures.put(
+    synchronized Map<String, Long> stats() {
+        Map<String, Long> stats = new TreeMap<>();
+        stats.put("leases", leases);
+        stats.put("redeliveries", redeliveries);
+        stats.put(
                 "messages acknowledged by workers",
                 jobs.values().stream().filter(job -> job.acked != null).count());
-        return figures;
+        return stats;
     }
 
-    private void wrong(Job job, String what) {
-        verdicts.add("message " + job.value + (job.group == null ? "" : " of group " + job.group) + " " + what);
+    private void addViolation(Job job, String description) {
+        violations.add(
+                "message " + job.value + (job.group == null ? "" : " of group " + job.group) + " " + description);
     }
 }

@@ -3,7 +3,7 @@ package io.raftqueue.server.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.server.chaos.DeliveryChecker.Delivery;
-import io.raftqueue.server.chaos.DeliveryChecker.End;
+import io.raftqueue.server.chaos.DeliveryChecker.Settlement;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -12,129 +12,132 @@ class DeliveryCheckerTest {
     private final DeliveryChecker checker = new DeliveryChecker(3);
 
     private void sent(long value, String group) {
-        checker.sendBegins(value, group);
-        checker.sent(value, "id" + value);
+        checker.onSendStart(value, group);
+        checker.onSent(value, "id" + value);
     }
 
     /** Records a delivery that is requested at the given time and received one unit later. */
     private Delivery leased(long value, int count, long at) {
-        return checker.leased(value, "id" + value, count, at, at + 1, 10);
+        return checker.onDelivery(value, "id" + value, count, at, at + 1, 10);
     }
 
-    private void ends(Delivery delivery, End end, boolean stale, long at) {
-        checker.settles(delivery, end);
-        checker.settled(delivery, stale, at);
+    private void settle(Delivery delivery, Settlement end, boolean stale, long at) {
+        checker.onSettleStart(delivery, end);
+        checker.onSettled(delivery, stale, at);
     }
 
-    private void finds(String wrong) {
-        assertThat(checker.end(Map.of(), 1))
-                .anySatisfy(verdict -> assertThat(verdict).contains(wrong));
+    private void assertViolation(String expected) {
+        assertThat(checker.finish(Map.of(), 1))
+                .anySatisfy(violation -> assertThat(violation).contains(expected));
     }
 
     @Test
-    void acceptsWhatAQueueDoes() {
+    void acceptsValidHistory() {
         sent(1, "a");
         sent(2, "a");
         sent(3, null);
         Delivery forgotten = leased(1, 1, 0);
         Delivery released = leased(1, 2, 10);
-        ends(forgotten, End.ACK, true, 12);
-        ends(released, End.RELEASE, false, 13);
-        ends(leased(1, 2, 13), End.ACK, false, 15);
-        ends(leased(2, 1, 15), End.REJECT, false, 17);
+        settle(forgotten, Settlement.ACK, true, 12);
+        settle(released, Settlement.RELEASE, false, 13);
+        settle(leased(1, 2, 13), Settlement.ACK, false, 15);
+        settle(leased(2, 1, 15), Settlement.REJECT, false, 17);
         for (int count = 1; count <= 3; count++) {
-            ends(leased(3, count, count), End.NACK, false, count + 1);
+            settle(leased(3, count, count), Settlement.NACK, false, count + 1);
         }
-        assertThat(checker.end(Map.of(2L, 1, 3L, 3), 3)).isEmpty();
+        assertThat(checker.finish(Map.of(2L, 1, 3L, 3), 3)).isEmpty();
     }
 
     @Test
-    void seesADeliveryAfterAnAck() {
+    void detectsDeliveryAfterAck() {
         sent(1, null);
-        ends(leased(1, 1, 0), End.ACK, false, 2);
+        settle(leased(1, 1, 0), Settlement.ACK, false, 2);
         leased(1, 2, 20);
-        finds("was redelivered after its ack");
+        assertViolation("was redelivered after its ack");
     }
 
     @Test
-    void seesADeliveryBeforeTheLeaseEnded() {
+    void detectsRedeliveryBeforeLeaseExpiry() {
         sent(1, null);
         leased(1, 1, 0);
         leased(1, 2, 8);
-        finds("before its lease expired");
+        assertViolation("before its lease expired");
     }
 
     @Test
-    void seesAnExtensionThatDidNotHold() {
+    void detectsIgnoredLeaseExtension() {
         sent(1, null);
-        checker.extended(leased(1, 1, 0), 9, 10);
+        checker.onExtended(leased(1, 1, 0), 9, 10);
         leased(1, 2, 17);
-        finds("before its lease expired");
+        assertViolation("before its lease expired");
     }
 
     @Test
-    void seesAStaleReceiptBeforeTheLeaseEnded() {
+    void detectsStaleReceiptBeforeLeaseExpiry() {
         sent(1, null);
-        ends(leased(1, 1, 0), End.ACK, true, 9);
-        finds("had a stale receipt");
+        settle(leased(1, 1, 0), Settlement.ACK, true, 9);
+        assertViolation("had a stale receipt");
     }
 
     @Test
-    void seesAWrongCount() {
+    void detectsWrongDeliveryCount() {
         sent(1, null);
         leased(1, 2, 0);
-        finds("had delivery count 2 after 0 deliveries");
+        assertViolation("had delivery count 2 after 0 deliveries");
     }
 
     @Test
-    void seesOneDeliveryTooMany() {
+    void detectsExceededMaxDeliveries() {
         sent(1, null);
         leased(1, 4, 0);
-        finds("of 3");
+        assertViolation("of 3");
     }
 
     @Test
-    void seesTwoOfAGroupAtATime() {
+    void detectsConcurrentDeliveriesInGroup() {
         sent(1, "a");
         sent(2, "a");
         leased(1, 1, 0);
         leased(2, 1, 5);
-        finds("was delivered while 1 of its group was leased");
+        assertViolation("was delivered while 1 of its group was leased");
     }
 
     @Test
-    void seesAGroupOutOfOrder() {
+    void detectsGroupOutOfOrder() {
         sent(1, "a");
         sent(2, "a");
         leased(2, 1, 0);
         leased(1, 1, 5);
-        finds("was delivered after 2, the next of its group");
+        assertViolation("was delivered after 2, the next of its group");
     }
 
     @Test
-    void seesAKeyThatWasStoredTwice() {
+    void detectsIdempotencyKeyStoredTwice() {
         sent(1, null);
-        checker.leased(1, "another", 1, 0, 1, 10);
-        finds("is stored as id1 and as another");
-        assertThat(checker.end(Map.of(), 2)).contains("1 messages were sent, each with a key, and 2 were stored");
+        checker.onDelivery(1, "another", 1, 0, 1, 10);
+        assertViolation("is stored as id1 and as another");
+        assertThat(checker.finish(Map.of(), 2)).contains("1 messages were sent, each with a key, and 2 were stored");
     }
 
     @Test
-    void seesALostMessage() {
+    void detectsLostMessage() {
         sent(1, null);
-        finds("is lost");
+        assertViolation("is lost");
     }
 
     @Test
-    void seesAMessageThatIsSetAsideForNoReason() {
+    void detectsDeadLetterWithoutCause() {
         sent(1, null);
-        assertThat(checker.end(Map.of(1L, 2), 1)).singleElement().asString().contains("without being rejected");
+        assertThat(checker.finish(Map.of(1L, 2), 1)).singleElement().asString().contains("without being rejected");
     }
 
     @Test
-    void seesAnAcknowledgedMessageSetAside() {
+    void detectsAcknowledgedDeadLetter() {
         sent(1, null);
-        ends(leased(1, 1, 0), End.ACK, false, 2);
-        assertThat(checker.end(Map.of(1L, 3), 1)).singleElement().asString().contains("although it was acknowledged");
+        settle(leased(1, 1, 0), Settlement.ACK, false, 2);
+        assertThat(checker.finish(Map.of(1L, 3), 1))
+                .singleElement()
+                .asString()
+                .contains("although it was acknowledged");
     }
 }

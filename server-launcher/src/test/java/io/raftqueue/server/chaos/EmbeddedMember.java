@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * messages slowly on the thread that completes the future, and some cancel their takes.
  */
 public final class EmbeddedMember {
-    private static final int AT_ONCE = 8;
+    private static final int CONCURRENCY = 8;
     private static final long WORK_MILLIS = 150;
     private static final Duration WAIT = Duration.ofSeconds(1);
 
@@ -37,19 +37,19 @@ public final class EmbeddedMember {
 
     private final HistoryWriter history;
     private final AtomicLong values;
-    private final Pace pace;
-    private final Pace takePace;
+    private final Throttle pace;
+    private final Throttle takePace;
     private final RaftQueue<Comment> sends;
     private final RaftQueue<Comment> takes;
 
     /** Cancelled takes whose messages may not have been requeued yet. Confined to the cancelling thread. */
-    private final List<Long> givenUp = new ArrayList<>();
+    private final List<Long> cancelled = new ArrayList<>();
 
     private EmbeddedMember(RaftNode node, HistoryWriter history, long firstValue, int perSecond) {
         this.history = history;
         this.values = new AtomicLong(firstValue);
-        this.pace = new Pace(perSecond);
-        this.takePace = Pace.ofTakes(perSecond);
+        this.pace = new Throttle(perSecond);
+        this.takePace = Throttle.forTakes(perSecond);
         this.sends = node.queue("default", Comment.class).withTimeout(Duration.ofSeconds(5));
         this.takes = node.queue("default", Comment.class).withTimeout(Duration.ofSeconds(60));
     }
@@ -58,7 +58,7 @@ public final class EmbeddedMember {
     public static void main(String[] arguments) throws IOException, InterruptedException {
         ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
         Map<String, String> flags = HttpClients.flags(arguments);
-        Clients.endWithParent();
+        Clients.exitWithParent();
         RaftNodeBuilder builder = RaftNode.builder()
                 .id(flags.get("-id"))
                 .directory(Path.of(flags.get("-dir")))
@@ -67,7 +67,7 @@ public final class EmbeddedMember {
         if (flags.containsKey("-tls")) {
             builder.tls(Tls.pem(Path.of(flags.get("-tls"))));
         }
-        RaftNode node = begin(builder, flags).start();
+        RaftNode node = applyStartMode(builder, flags).start();
         HttpAdapterBuilder adapter = HttpAdapter.builder(node).address(flags.get("-haddr"));
         HttpAdapter http = (flags.containsKey("-access")
                         ? adapter.access(Path.of(flags.get("-access")))
@@ -84,12 +84,12 @@ public final class EmbeddedMember {
         clients.run("java sends", member::send);
         clients.run("java takes", member::take);
         clients.run("java works", member::work);
-        clients.run("java gives up", member::giveUp);
+        clients.run("java gives up", member::cancelTakes);
         clients.awaitStop();
         Thread.currentThread().join();
     }
 
-    private static RaftNodeBuilder begin(RaftNodeBuilder node, Map<String, String> flags) {
+    private static RaftNodeBuilder applyStartMode(RaftNodeBuilder node, Map<String, String> flags) {
         if (flags.containsKey("-leader")) {
             return node.bootstrap();
         }
@@ -100,9 +100,9 @@ public final class EmbeddedMember {
     }
 
     private void send() {
-        pace.awaitTurn();
+        pace.acquire();
         long value = values.incrementAndGet();
-        history.sendBegins(value);
+        history.sendStarted(value);
         try {
             sends.send(new Comment(Long.toString(value)));
             history.sendEnded(value, Outcome.DONE);
@@ -118,10 +118,10 @@ public final class EmbeddedMember {
 
     /** Polls once and returns whether the call succeeded. */
     private boolean take() {
-        takePace.awaitTurn();
-        long number = history.takeBegins();
+        takePace.acquire();
+        long number = history.takeStarted();
         try {
-            took(number, takes.poll());
+            recordResult(number, takes.poll());
             return true;
         } catch (RaftQueueException e) {
             history.takeFailed(number, outcome(e));
@@ -130,7 +130,7 @@ public final class EmbeddedMember {
         }
     }
 
-    private void took(long number, @Nullable Comment taken) {
+    private void recordResult(long number, @Nullable Comment taken) {
         if (taken == null) {
             history.foundEmpty(number);
         } else {
@@ -140,11 +140,11 @@ public final class EmbeddedMember {
 
     /** Runs several takes concurrently, each with a blocking handler on its future. */
     private void work() {
-        CompletableFuture<?>[] working = new CompletableFuture<?>[AT_ONCE];
-        for (int i = 0; i < AT_ONCE; i++) {
-            long number = history.takeBegins();
+        CompletableFuture<?>[] working = new CompletableFuture<?>[CONCURRENCY];
+        for (int i = 0; i < CONCURRENCY; i++) {
+            long number = history.takeStarted();
             working[i] = takes.pollAsync(WAIT).handle((taken, failure) -> {
-                ended(number, taken, failure);
+                onTakeComplete(number, taken, failure);
                 Clients.pause(WORK_MILLIS);
                 return null;
             });
@@ -153,14 +153,14 @@ public final class EmbeddedMember {
         Clients.pause(500);
     }
 
-    private void ended(long number, @Nullable Comment taken, @Nullable Throwable failure) {
+    private void onTakeComplete(long number, @Nullable Comment taken, @Nullable Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        if (cause instanceof RaftQueueException refused) {
-            history.takeFailed(number, outcome(refused));
+        if (cause instanceof RaftQueueException rejected) {
+            history.takeFailed(number, outcome(rejected));
         } else if (cause != null) {
             throw new IllegalStateException("take " + number, cause);
         } else {
-            took(number, taken);
+            recordResult(number, taken);
         }
     }
 
@@ -169,24 +169,24 @@ public final class EmbeddedMember {
      * taken for a cancelled take is lost if this process is killed before it is requeued; a later successful poll
      * proves that it has been.
      */
-    private void giveUp() {
-        for (int i = 0; i < AT_ONCE; i++) {
-            long number = history.takeBegins();
+    private void cancelTakes() {
+        for (int i = 0; i < CONCURRENCY; i++) {
+            long number = history.takeStarted();
             CompletableFuture<@Nullable Comment> take = takes.pollAsync(WAIT);
             Clients.pause(i * i / 4);
             if (take.cancel(false)) {
-                givenUp.add(number);
+                cancelled.add(number);
             } else {
                 take.handle((taken, failure) -> {
-                            ended(number, taken, failure);
+                            onTakeComplete(number, taken, failure);
                             return null;
                         })
                         .join();
             }
         }
         if (take()) {
-            givenUp.forEach(number -> history.takeFailed(number, Outcome.NOT_APPLIED));
-            givenUp.clear();
+            cancelled.forEach(number -> history.takeFailed(number, Outcome.NOT_APPLIED));
+            cancelled.clear();
         }
         Clients.pause(5_000);
     }

@@ -1,6 +1,6 @@
 package io.raftqueue.server.chaos;
 
-import io.raftqueue.server.CutOffTakes;
+import io.raftqueue.server.InterruptedTakes;
 import io.raftqueue.simulation.FifoChecker;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -18,14 +18,14 @@ import java.util.concurrent.TimeUnit;
 /** The combined history files of a run, with the checker's findings and the stats for the report. */
 final class History {
     /** A take times out after 60 s, and its client waits longer than that. */
-    private static final Duration TAKES_ARE_WORKED_AT = Duration.ofSeconds(65);
+    private static final Duration TAKE_APPEND_WINDOW = Duration.ofSeconds(65);
 
     private final FifoChecker checker = new FifoChecker();
-    private final CutOffTakes cutOff = new CutOffTakes(TAKES_ARE_WORKED_AT);
+    private final InterruptedTakes interrupted = new InterruptedTakes(TAKE_APPEND_WINDOW);
     /** Violations that the clients detected themselves. */
-    private final List<String> verdicts = new ArrayList<>();
+    private final List<String> violations = new ArrayList<>();
 
-    private final Map<String, Long> figures = new TreeMap<>();
+    private final Map<String, Long> stats = new TreeMap<>();
     private final List<Long> acknowledgedAt = new ArrayList<>();
     private long calls;
     private long acknowledged;
@@ -56,25 +56,25 @@ final class History {
                 switch (words[0]) {
                     case "S" -> sends.put(key, Long.parseLong(words[2]));
                     case "T" -> takes.put(key, Long.parseLong(words[2]));
-                    case "s" -> sent(key, sends.remove(key), words[2], Long.parseLong(words[3]));
-                    case "t" -> took(takes.remove(key), words[2], Long.parseLong(words[3]));
-                    case "#" -> figures.merge(line.split(" ", 3)[2].replace(" .", ""), key, Long::sum);
-                    case "!" -> verdicts.add(file.getFileName() + ": " + line);
+                    case "s" -> recordSend(key, sends.remove(key), words[2], Long.parseLong(words[3]));
+                    case "t" -> recordTake(takes.remove(key), words[2], Long.parseLong(words[3]));
+                    case "#" -> stats.merge(line.split(" ", 3)[2].replace(" .", ""), key, Long::sum);
+                    case "!" -> violations.add(file.getFileName() + ": " + line);
                     default -> throw new IOException(file + " has a line '" + line + "'");
                 }
             }
         }
         // Incomplete calls were in flight when the process was killed.
-        sends.forEach((value, called) -> sent(value, called, "u", 0));
-        takes.values().forEach(called -> took(called, "c", 0));
+        sends.forEach((value, called) -> recordSend(value, called, "u", 0));
+        takes.values().forEach(called -> recordTake(called, "c", 0));
     }
 
-    private void sent(long value, long called, String outcome, long returned) {
+    private void recordSend(long value, long called, String outcome, long returned) {
         calls++;
         switch (outcome) {
             case "a" -> {
                 acknowledged++;
-                cutOff.sent(value, called, returned);
+                interrupted.recordSent(value, called, returned);
                 acknowledgedAt.add(returned);
                 checker.sent(value, called, returned);
             }
@@ -86,27 +86,27 @@ final class History {
         }
     }
 
-    private void took(long called, String outcome, long returned) {
+    private void recordTake(long called, String outcome, long returned) {
         calls++;
         switch (outcome) {
             case "e" -> {
                 empty++;
-                cutOff.foundEmpty(called, returned);
+                interrupted.recordEmpty(called, returned);
             }
             case "u", "c" -> {
                 unknownTakes += outcome.equals("u") ? 1 : 0;
-                cutOff.cutOff(called);
+                interrupted.recordInterrupted(called);
                 checker.maybeTaken();
             }
             case "x" -> notApplied++;
             case "n" -> {
                 notApplied++;
-                cutOff.gaveUp(called, returned);
+                interrupted.recordAbandoned(called, returned);
             }
             default -> {
                 taken++;
                 long value = Long.parseLong(outcome.substring(1));
-                cutOff.taken(value, called, returned);
+                interrupted.recordTaken(value, called, returned);
             }
         }
     }
@@ -116,15 +116,15 @@ final class History {
      * removed it; a matching number of interrupted takes is not enough. That check applies only if the queue was
      * drained at the end.
      */
-    List<String> verdicts(boolean drained) {
-        List<String> all = new ArrayList<>(verdicts);
-        all.addAll(drained ? cutOff.verdicts(checker) : cutOff.verdictsUndrained(checker));
+    List<String> violations(boolean drained) {
+        List<String> all = new ArrayList<>(violations);
+        all.addAll(drained ? interrupted.violations(checker) : interrupted.violationsWithoutDrain(checker));
         return all;
     }
 
     /** Returns the stats that the clients recorded. */
-    Map<String, Long> figures() {
-        return figures;
+    Map<String, Long> stats() {
+        return stats;
     }
 
     long acknowledged() {
@@ -138,8 +138,8 @@ final class History {
     /**
      * Returns the number of takes whose process or connection died, so that any message they removed reached no one.
      */
-    long cutTakes() {
-        return cutOff.count() - unknownTakes;
+    long interruptedTakes() {
+        return interrupted.count() - unknownTakes;
     }
 
     /** Returns the number of takes that ended with "outcome unknown" or without a response. */
@@ -160,14 +160,14 @@ final class History {
      * have removed it.
      */
     long missing() {
-        return cutOff.missing();
+        return interrupted.missing();
     }
 
-    double answeredPercent() {
+    double successPercent() {
         return calls == 0 ? 0 : 100.0 * (acknowledged + taken + empty) / calls;
     }
 
-    double goneUnseenPercent() {
+    double missingPercent() {
         return percentOfTaken(missing());
     }
 
@@ -175,8 +175,8 @@ final class History {
         return percentOfTaken(unknownTakes);
     }
 
-    private double percentOfTaken(long some) {
-        return taken == 0 ? 0 : 100.0 * some / taken;
+    private double percentOfTaken(long count) {
+        return taken == 0 ? 0 : 100.0 * count / taken;
     }
 
     long longestGapMillis() {

@@ -14,22 +14,22 @@ class HistoryTest {
     @TempDir
     Path directory;
 
-    private List<String> verdicts(String... lines) throws IOException {
+    private List<String> violations(String... lines) throws IOException {
         Path file = directory.resolve("member");
         Files.write(file, List.of(lines));
-        return History.of(List.of(file)).verdicts(true);
+        return History.of(List.of(file)).violations(true);
     }
 
     /** The process was killed before it saw that the message had been requeued. */
     @Test
-    void aTakeWithoutAnEndMayHaveCostAMessage() throws IOException {
-        assertThat(verdicts("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 40"))
+    void incompleteTakeMayExplainMissingMessage() throws IOException {
+        assertThat(violations("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 40"))
                 .isEmpty();
     }
 
     @Test
-    void oneThatWasNotAppliedCostsNothing() throws IOException {
-        assertThat(verdicts("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 4000 ."))
-                .anyMatch(verdict -> verdict.contains("unexplained: [7]"));
+    void notAppliedTakeExplainsNothing() throws IOException {
+        assertThat(violations("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 4000 ."))
+                .anyMatch(violation -> violation.contains("unexplained: [7]"));
     }
 }

@@ -30,14 +30,14 @@ final class HistoryWriter implements AutoCloseable {
     private final FileChannel file;
     private final AtomicLong takes = new AtomicLong();
     private final AtomicLong calls = new AtomicLong();
-    private final AtomicLong answered = new AtomicLong();
+    private final AtomicLong succeeded = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong();
 
     HistoryWriter(Path path) throws IOException {
         file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND);
     }
 
-    void sendBegins(long value) {
+    void sendStarted(long value) {
         calls.incrementAndGet();
         line("S " + value + " " + System.nanoTime());
     }
@@ -45,13 +45,13 @@ final class HistoryWriter implements AutoCloseable {
     void sendEnded(long value, Outcome outcome) {
         line("s " + value + " " + outcome.letter + " " + System.nanoTime());
         if (outcome == Outcome.DONE) {
-            answered.incrementAndGet();
+            succeeded.incrementAndGet();
             acknowledged.incrementAndGet();
         }
     }
 
     /** Records the start of a take and returns its number. */
-    long takeBegins() {
+    long takeStarted() {
         calls.incrementAndGet();
         long number = takes.incrementAndGet();
         line("T " + number + " " + System.nanoTime());
@@ -60,11 +60,11 @@ final class HistoryWriter implements AutoCloseable {
 
     void took(long number, long value) {
         line("t " + number + " m" + value + " " + System.nanoTime());
-        answered.incrementAndGet();
+        succeeded.incrementAndGet();
     }
 
     /** Records the messages that a take returned after its first. */
-    void tookBesides(long called, List<Long> values) {
+    void tookAdditional(long called, List<Long> values) {
         for (long value : values) {
             long number = takes.incrementAndGet();
             line("T " + number + " " + called);
@@ -74,7 +74,7 @@ final class HistoryWriter implements AutoCloseable {
 
     void foundEmpty(long number) {
         line("t " + number + " e " + System.nanoTime());
-        answered.incrementAndGet();
+        succeeded.incrementAndGet();
     }
 
     void takeFailed(long number, Outcome outcome) {
@@ -82,20 +82,20 @@ final class HistoryWriter implements AutoCloseable {
     }
 
     /** Records a violation that a client detected itself. */
-    void wrong(String what) {
-        line("! " + System.nanoTime() + " " + what.replaceAll("[^\\x20-\\x7e]", "?"));
+    void violation(String text) {
+        line("! " + System.nanoTime() + " " + text.replaceAll("[^\\x20-\\x7e]", "?"));
     }
 
-    void figure(String what, long number) {
-        line("# " + number + " " + what);
+    void stat(String text, long number) {
+        line("# " + number + " " + text);
     }
 
     enum Outcome {
         DONE('a'),
         NOT_APPLIED('n'),
         UNKNOWN('u'),
-        CUT('c'),
-        NOT_ASKED('x');
+        INTERRUPTED('c'),
+        NOT_SENT('x');
 
         private final char letter;
 
@@ -118,7 +118,7 @@ final class HistoryWriter implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "calls=" + calls + " answered=" + answered + " acknowledged=" + acknowledged;
+        return "calls=" + calls + " answered=" + succeeded + " acknowledged=" + acknowledged;
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.raftqueue.server.chaos;
 
 import io.raftqueue.server.chaos.HistoryWriter.Outcome;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
 import io.raftqueue.server.chaos.HttpConnection.NotConnectedException;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
@@ -21,36 +21,36 @@ import java.util.stream.Stream;
  * queues, or send with idempotency keys to workers that lease.
  */
 public final class HttpClients {
-    private static final int SEND_PATIENCE_MILLIS = 8_000;
-    private static final int TAKE_PATIENCE_MILLIS = 90_000;
-    private static final long OWN_PAUSE_MILLIS = 200;
+    private static final int SEND_TIMEOUT_MILLIS = 8_000;
+    private static final int TAKE_TIMEOUT_MILLIS = 90_000;
+    private static final long PRIVATE_QUEUE_PAUSE_MILLIS = 200;
     /** In every run of this many takes, the first few half-close the connection right after the request. */
-    private static final int TAKES_BETWEEN_LEAVING = 1_000;
+    private static final int HALF_CLOSE_PERIOD = 1_000;
 
-    private static final int LEAVING = 10;
+    private static final int HALF_CLOSED_TAKES = 10;
     /** The number of workers, and also of the producers that send to them. */
-    private static final int LEASING = 3;
+    private static final int WORKERS = 3;
 
-    private static final long PAUSE_WHEN_AWAY_MILLIS = 100;
-    private static final long PAUSE_WHEN_DOWN_MILLIS = 300;
+    private static final long ERROR_BACKOFF_MILLIS = 100;
+    private static final long CONNECT_BACKOFF_MILLIS = 300;
     private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");
 
     private final HistoryWriter history;
     private final AtomicLong values;
-    private final Pace pace;
-    private final Pace takePace;
+    private final Throttle pace;
+    private final Throttle takePace;
 
     private HttpClients(HistoryWriter history, long firstValue, int perSecond) {
         this.history = history;
         this.values = new AtomicLong(firstValue);
-        this.pace = new Pace(perSecond);
-        this.takePace = Pace.ofTakes(perSecond);
+        this.pace = new Throttle(perSecond);
+        this.takePace = Throttle.forTakes(perSecond);
     }
 
     /** Flags: -history=FILE -stop=FILE -first=VALUE -rate=SENDS_PER_SECOND -nodes=HOST:PORT,… */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Map<String, String> flags = flags(arguments);
-        Clients.endWithParent();
+        Clients.exitWithParent();
         try (var history = new HistoryWriter(Path.of(flags.get("-history")))) {
             var clients = new Clients(Path.of(flags.get("-stop")), history);
             var http =
@@ -62,15 +62,15 @@ public final class HttpClients {
                 clients.run("takes from " + node, http.taker(node));
             }
             for (String owner : List.of("left", "right")) {
-                var queue = new OwnQueue(owner, nodes, history);
+                var queue = new PrivateQueueClient(owner, nodes, history);
                 clients.run("queues of " + owner, () -> {
-                    Clients.pause(OWN_PAUSE_MILLIS);
-                    queue.once();
+                    Clients.pause(PRIVATE_QUEUE_PAUSE_MILLIS);
+                    queue.runOnce();
                 });
             }
             var leased = new LeasedQueue(nodes, history);
             leased.create();
-            for (int i = 1; i <= LEASING; i++) {
+            for (int i = 1; i <= WORKERS; i++) {
                 clients.run("sends with keys " + i, leased.sender(i));
                 clients.run("worker " + i, leased.worker(i));
             }
@@ -84,77 +84,78 @@ public final class HttpClients {
                 .collect(Collectors.toMap(flag -> flag[0], flag -> flag.length > 1 ? flag[1] : ""));
     }
 
-    private Clients.Turn sender(String node, String path) {
+    private Clients.Step sender(String node, String path) {
         var connection = new HttpConnection(node);
         return () -> {
-            pace.awaitTurn();
+            pace.acquire();
             send(connection, path, values.incrementAndGet());
         };
     }
 
     private void send(HttpConnection connection, String path, long value) {
-        history.sendBegins(value);
+        history.sendStarted(value);
         try {
-            Answer answer = connection.exchange("POST", path, "{\"content\":\"" + value + "\"}", SEND_PATIENCE_MILLIS);
-            history.sendEnded(value, answer.status() == 201 ? Outcome.DONE : outcome(answer));
-            if (answer.status() != 201) {
-                Clients.pause(PAUSE_WHEN_AWAY_MILLIS);
+            Response response =
+                    connection.exchange("POST", path, "{\"content\":\"" + value + "\"}", SEND_TIMEOUT_MILLIS);
+            history.sendEnded(value, response.status() == 201 ? Outcome.DONE : outcome(response));
+            if (response.status() != 201) {
+                Clients.pause(ERROR_BACKOFF_MILLIS);
             }
         } catch (NotConnectedException e) {
             history.sendEnded(value, Outcome.NOT_APPLIED);
-            Clients.pause(PAUSE_WHEN_DOWN_MILLIS);
+            Clients.pause(CONNECT_BACKOFF_MILLIS);
         } catch (IOException e) {
             history.sendEnded(value, Outcome.UNKNOWN);
         }
     }
 
     /** Derives the outcome from the problem type, which says whether the request may have been applied. */
-    private static Outcome outcome(Answer answer) {
-        return answer.body().contains("\"urn:raftqueue:not-applied:") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+    private static Outcome outcome(Response response) {
+        return response.body().contains("\"urn:raftqueue:not-applied:") ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
     }
 
-    private Clients.Turn taker(String node) {
+    private Clients.Step taker(String node) {
         var connection = new HttpConnection(node);
         var round = new AtomicLong();
         return () -> {
-            takePace.awaitTurn();
-            if (round.incrementAndGet() % TAKES_BETWEEN_LEAVING < LEAVING) {
-                take(() -> connection.exchangeAndLeave(
-                        "POST", "/queues/default/receive?max=1&timeout=60s&wait=1s", TAKE_PATIENCE_MILLIS));
+            takePace.acquire();
+            if (round.incrementAndGet() % HALF_CLOSE_PERIOD < HALF_CLOSED_TAKES) {
+                take(() -> connection.exchangeHalfClosed(
+                        "POST", "/queues/default/receive?max=1&timeout=60s&wait=1s", TAKE_TIMEOUT_MILLIS));
             } else if (round.get() % 2 == 0) {
-                take(() -> connection.exchange("GET", "/recieve?timeout=60s", "", TAKE_PATIENCE_MILLIS));
+                take(() -> connection.exchange("GET", "/recieve?timeout=60s", "", TAKE_TIMEOUT_MILLIS));
             } else {
                 take(() -> connection.exchange(
-                        "POST", "/queues/default/receive?max=1&timeout=60s", "", TAKE_PATIENCE_MILLIS));
+                        "POST", "/queues/default/receive?max=1&timeout=60s", "", TAKE_TIMEOUT_MILLIS));
             }
         };
     }
 
     private interface Exchange {
-        Answer make() throws IOException;
+        Response execute() throws IOException;
     }
 
     private void take(Exchange exchange) {
-        long number = history.takeBegins();
+        long number = history.takeStarted();
         try {
-            Answer answer = exchange.make();
-            Matcher value = VALUE.matcher(answer.body());
-            if (answer.status() == 200 && value.find()) {
+            Response response = exchange.execute();
+            Matcher value = VALUE.matcher(response.body());
+            if (response.status() == 200 && value.find()) {
                 history.took(number, Long.parseLong(value.group(1)));
-            } else if (answer.status() == 204 || answer.status() == 200) {
+            } else if (response.status() == 204 || response.status() == 200) {
                 history.foundEmpty(number);
             } else {
-                history.takeFailed(number, outcome(answer));
-                Clients.pause(PAUSE_WHEN_AWAY_MILLIS);
+                history.takeFailed(number, outcome(response));
+                Clients.pause(ERROR_BACKOFF_MILLIS);
             }
         } catch (NotConnectedException e) {
-            history.takeFailed(number, Outcome.NOT_ASKED);
-            Clients.pause(PAUSE_WHEN_DOWN_MILLIS);
+            history.takeFailed(number, Outcome.NOT_SENT);
+            Clients.pause(CONNECT_BACKOFF_MILLIS);
         } catch (SocketTimeoutException e) {
             history.takeFailed(number, Outcome.UNKNOWN);
         } catch (IOException e) {
-            history.takeFailed(number, Outcome.CUT);
-            Clients.pause(PAUSE_WHEN_AWAY_MILLIS);
+            history.takeFailed(number, Outcome.INTERRUPTED);
+            Clients.pause(ERROR_BACKOFF_MILLIS);
         }
     }
 }

@@ -19,7 +19,7 @@ public final class HttpConnection implements AutoCloseable {
     private static final int CONNECT_MILLIS = 2_000;
 
     private final String address;
-    private final Optional<Secrets.OfClient> secrets = Secrets.ofClients();
+    private final Optional<Secrets.ClientCredentials> secrets = Secrets.clientCredentials();
     private @Nullable Socket socket;
     private @Nullable InputStream in;
 
@@ -27,7 +27,7 @@ public final class HttpConnection implements AutoCloseable {
         this.address = address;
     }
 
-    public record Answer(int status, String body) {}
+    public record Response(int status, String body) {}
 
     /** Thrown when the request was definitely not sent. */
     public static final class NotConnectedException extends IOException {
@@ -42,26 +42,26 @@ public final class HttpConnection implements AutoCloseable {
      * @throws NotConnectedException if nothing was sent; after any other {@link IOException} the request may have been
      *     applied
      */
-    public Answer exchange(String method, String path, String body, int patienceMillis) throws IOException {
-        boolean whole = false;
+    public Response exchange(String method, String path, String body, int timeoutMillis) throws IOException {
+        boolean complete = false;
         try {
-            send(method, path, body).setSoTimeout(patienceMillis);
-            Answer answer = read();
-            whole = true;
-            return answer;
+            send(method, path, body).setSoTimeout(timeoutMillis);
+            Response response = read();
+            complete = true;
+            return response;
         } finally {
-            if (!whole) {
+            if (!complete) {
                 close();
             }
         }
     }
 
     /** Sends the request, half-closes the connection, and then reads the response. */
-    Answer exchangeAndLeave(String method, String path, int patienceMillis) throws IOException {
+    Response exchangeHalfClosed(String method, String path, int timeoutMillis) throws IOException {
         try {
             Socket connected = send(method, path, "");
             connected.shutdownOutput();
-            connected.setSoTimeout(patienceMillis);
+            connected.setSoTimeout(timeoutMillis);
             return read();
         } finally {
             close();
@@ -81,7 +81,7 @@ public final class HttpConnection implements AutoCloseable {
         Socket connected = connected();
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         String head = method + " " + path + " HTTP/1.1\r\nHost: " + address + "\r\n"
-                + secrets.map(Secrets.OfClient::header).orElse("") + "Content-Length: " + bytes.length
+                + secrets.map(Secrets.ClientCredentials::header).orElse("") + "Content-Length: " + bytes.length
                 + "\r\n\r\n";
         byte[] request = new byte[head.length() + bytes.length];
         System.arraycopy(head.getBytes(StandardCharsets.US_ASCII), 0, request, 0, head.length());
@@ -103,7 +103,7 @@ public final class HttpConnection implements AutoCloseable {
                     new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
                     CONNECT_MILLIS);
             if (secrets.isPresent()) {
-                fresh = secrets.get().over(fresh, address);
+                fresh = secrets.get().wrap(fresh, address);
             }
             in = new BufferedInputStream(fresh.getInputStream());
             socket = fresh;
@@ -111,14 +111,14 @@ public final class HttpConnection implements AutoCloseable {
         } catch (IOException e) {
             try {
                 fresh.close();
-            } catch (IOException again) {
-                e.addSuppressed(again);
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
             }
             throw new NotConnectedException(e);
         }
     }
 
-    private Answer read() throws IOException {
+    private Response read() throws IOException {
         int status = Integer.parseInt(line().split(" ", 3)[1]);
         int length = 0;
         boolean closing = false;
@@ -139,7 +139,7 @@ public final class HttpConnection implements AutoCloseable {
         if (closing) {
             close();
         }
-        return new Answer(status, new String(body, StandardCharsets.UTF_8));
+        return new Response(status, new String(body, StandardCharsets.UTF_8));
     }
 
     private InputStream stream() throws IOException {

@@ -22,10 +22,10 @@ import java.util.stream.Stream;
  */
 final class IdleMembers {
     /** Time within which each member must release the resources of consumed messages. */
-    private static final Duration GIVEN_BACK = Duration.ofMinutes(2);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofMinutes(2);
 
     /** The upper bound of each metric. Rates are per second. */
-    private enum Figure {
+    private enum Metric {
         DIRECTORY_BYTES(128L << 20),
         FILES(20),
         DESCRIPTORS(128),
@@ -36,10 +36,10 @@ final class IdleMembers {
         ENTRIES(1),
         LINES(1);
 
-        private final long most;
+        private final long limit;
 
-        Figure(long most) {
-            this.most = most;
+        Metric(long limit) {
+            this.limit = limit;
         }
     }
 
@@ -61,36 +61,36 @@ final class IdleMembers {
      * @throws NotRecoveredException listing every metric that stays above its bound
      */
     void check() throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        List<String> tooMuch = tooMuch();
-        while (!tooMuch.isEmpty() && System.nanoTime() - began < GIVEN_BACK.toNanos()) {
-            log.say("  not idle yet: " + tooMuch);
-            tooMuch = tooMuch();
+        long start = System.nanoTime();
+        List<String> exceeded = exceeded();
+        while (!exceeded.isEmpty() && System.nanoTime() - start < RELEASE_TIMEOUT.toNanos()) {
+            log.info("  not idle yet: " + exceeded);
+            exceeded = exceeded();
         }
-        if (!tooMuch.isEmpty()) {
-            throw new NotRecoveredException("idle members use too many resources: " + tooMuch);
+        if (!exceeded.isEmpty()) {
+            throw new NotRecoveredException("idle members use too many resources: " + exceeded);
         }
     }
 
-    private List<String> tooMuch() throws IOException, InterruptedException {
-        Map<Place, Map<Figure, Long>> before = counters();
+    private List<String> exceeded() throws IOException, InterruptedException {
+        Map<NodeSlot, Map<Metric, Long>> before = counters();
         TimeUnit.SECONDS.sleep(idleSeconds);
-        Map<Place, Map<Figure, Long>> after = counters();
-        List<String> tooMuch = new ArrayList<>();
-        for (Place place : cluster.members()) {
-            Map<Figure, Long> figures = held(place);
-            after.get(place).forEach((figure, count) -> {
-                long more = count - before.get(place).get(figure);
-                figures.put(figure, figure.name().endsWith("_PER_SECOND") ? more / idleSeconds : more);
+        Map<NodeSlot, Map<Metric, Long>> after = counters();
+        List<String> exceeded = new ArrayList<>();
+        for (NodeSlot slot : cluster.members()) {
+            Map<Metric, Long> metrics = gauges(slot);
+            after.get(slot).forEach((metric, count) -> {
+                long delta = count - before.get(slot).get(metric);
+                metrics.put(metric, metric.name().endsWith("_PER_SECOND") ? delta / idleSeconds : delta);
             });
-            log.say("  idle: " + place + " " + figures);
-            figures.forEach((figure, value) -> {
-                if (value > figure.most) {
-                    tooMuch.add(place + ": " + figure + " is " + value + ", limit " + figure.most);
+            log.info("  idle: " + slot + " " + metrics);
+            metrics.forEach((metric, value) -> {
+                if (value > metric.limit) {
+                    exceeded.add(slot + ": " + metric + " is " + value + ", limit " + metric.limit);
                 }
             });
         }
-        return tooMuch;
+        return exceeded;
     }
 
     private static long size(Path directory) throws IOException {
@@ -111,26 +111,26 @@ final class IdleMembers {
         }
     }
 
-    private static Map<Figure, Long> held(Place place) throws IOException {
-        Map<Figure, Long> figures = new LinkedHashMap<>();
-        figures.put(Figure.DIRECTORY_BYTES, size(place.directory()));
-        figures.put(Figure.FILES, (long) files(place.directory()).size());
-        Path process = process(place);
+    private static Map<Metric, Long> gauges(NodeSlot slot) throws IOException {
+        Map<Metric, Long> metrics = new LinkedHashMap<>();
+        metrics.put(Metric.DIRECTORY_BYTES, size(slot.directory()));
+        metrics.put(Metric.FILES, (long) files(slot.directory()).size());
+        Path process = process(slot);
         if (Files.exists(process)) {
             try (Stream<Path> open = Files.list(process.resolve("fd"))) {
-                figures.put(Figure.DESCRIPTORS, open.count());
+                metrics.put(Metric.DESCRIPTORS, open.count());
             }
-            figures.put(Figure.THREADS, field(process.resolve("status"), "Threads:", 1));
+            metrics.put(Metric.THREADS, field(process.resolve("status"), "Threads:", 1));
         }
-        figures.put(Figure.HEAP_BYTES, heap(place));
-        return figures;
+        metrics.put(Metric.HEAP_BYTES, heap(slot));
+        return metrics;
     }
 
     /** Returns the live heap size; the class histogram forces a garbage collection first. */
-    private static long heap(Place place) throws IOException {
+    private static long heap(NodeSlot slot) throws IOException {
         String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         String histogram =
-                Command.run(List.of(jcmd, Long.toString(place.process().pid()), "GC.class_histogram"));
+                Command.run(List.of(jcmd, Long.toString(slot.process().pid()), "GC.class_histogram"));
         String total = histogram
                 .lines()
                 .filter(line -> line.startsWith("Total"))
@@ -139,28 +139,27 @@ final class IdleMembers {
         return Long.parseLong(total.strip().split(" +")[2]);
     }
 
-    private Map<Place, Map<Figure, Long>> counters() throws IOException {
-        Map<Place, Map<Figure, Long>> counters = new HashMap<>();
-        for (Place place : cluster.members()) {
-            Map<Figure, Long> figures = new LinkedHashMap<>();
-            figures.put(Figure.ENTRIES, place.stats().path("last_log_index").asLong());
-            figures.put(
-                    Figure.LINES,
-                    (long) place.process().out().size() + place.process().err().size());
-            if (Files.exists(process(place))) {
-                figures.put(
-                        Figure.WRITTEN_BYTES_PER_SECOND, field(process(place).resolve("io"), "write_bytes:", 1));
+    private Map<NodeSlot, Map<Metric, Long>> counters() throws IOException {
+        Map<NodeSlot, Map<Metric, Long>> counters = new HashMap<>();
+        for (NodeSlot slot : cluster.members()) {
+            Map<Metric, Long> metrics = new LinkedHashMap<>();
+            metrics.put(Metric.ENTRIES, slot.stats().path("last_log_index").asLong());
+            metrics.put(
+                    Metric.LINES,
+                    (long) slot.process().out().size() + slot.process().err().size());
+            if (Files.exists(process(slot))) {
+                metrics.put(Metric.WRITTEN_BYTES_PER_SECOND, field(process(slot).resolve("io"), "write_bytes:", 1));
             }
             if (lab.canCut()) {
-                figures.put(Figure.SENT_BYTES_PER_SECOND, field(process(place).resolve("net/dev"), "eth0:", 9));
+                metrics.put(Metric.SENT_BYTES_PER_SECOND, field(process(slot).resolve("net/dev"), "eth0:", 9));
             }
-            counters.put(place, figures);
+            counters.put(slot, metrics);
         }
         return counters;
     }
 
-    private static Path process(Place place) {
-        return Path.of("/proc", Long.toString(place.process().pid()));
+    private static Path process(NodeSlot slot) {
+        return Path.of("/proc", Long.toString(slot.process().pid()));
     }
 
     private static long field(Path file, String name, int at) throws IOException {

@@ -24,8 +24,8 @@ public final class JmxOperation {
      *
      * @throws IOException with the operation's output, if it was rejected
      */
-    static boolean call(NetworkLab lab, Place place, String operation, String... arguments) throws IOException {
-        var command = new ArrayList<>(lab.prefix(place.number()));
+    static boolean call(NetworkLab lab, NodeSlot slot, String operation, String... arguments) throws IOException {
+        var command = new ArrayList<>(lab.prefix(slot.number()));
         command.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -33,8 +33,8 @@ public final class JmxOperation {
                 "-cp",
                 System.getProperty("java.class.path"),
                 JmxOperation.class.getName(),
-                Long.toString(place.process().pid()),
-                place.id(),
+                Long.toString(slot.process().pid()),
+                slot.id(),
                 operation));
         command.addAll(List.of(arguments));
         Command.run(command);
@@ -47,15 +47,19 @@ public final class JmxOperation {
         VirtualMachine jvm = VirtualMachine.attach(arguments[0]);
         String address = jvm.startLocalManagementAgent();
         jvm.detach();
-        Object[] given = Arrays.copyOfRange(arguments, 3, arguments.length);
-        String[] types = new String[given.length];
+        Object[] operationArguments = Arrays.copyOfRange(arguments, 3, arguments.length);
+        String[] types = new String[operationArguments.length];
         Arrays.fill(types, String.class.getName());
         try (var connector = JMXConnectorFactory.connect(new JMXServiceURL(address))) {
             connector
                     .getMBeanServerConnection()
-                    .invoke(new ObjectName("io.raftqueue:type=Node,node=" + arguments[1]), arguments[2], given, types);
-        } catch (RuntimeMBeanException refused) {
-            throw refused.getTargetException();
+                    .invoke(
+                            new ObjectName("io.raftqueue:type=Node,node=" + arguments[1]),
+                            arguments[2],
+                            operationArguments,
+                            types);
+        } catch (RuntimeMBeanException rejected) {
+            throw rejected.getTargetException();
         }
     }
 }

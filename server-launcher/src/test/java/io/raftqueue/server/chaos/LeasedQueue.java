@@ -3,9 +3,9 @@ package io.raftqueue.server.chaos;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.server.chaos.DeliveryChecker.Delivery;
-import io.raftqueue.server.chaos.DeliveryChecker.End;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
+import io.raftqueue.server.chaos.DeliveryChecker.Settlement;
 import io.raftqueue.server.chaos.HttpConnection.NotConnectedException;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -25,23 +25,23 @@ final class LeasedQueue {
     private static final int MAX_DELIVERIES = 5;
     private static final int LEASE_SECONDS = 2;
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(LEASE_SECONDS);
-    private static final int PATIENCE_MILLIS = 15_000;
+    private static final int TIMEOUT_MILLIS = 15_000;
     private static final long PAUSE_MILLIS = 100;
     /** One in this many messages always fails. */
     private static final int POISON = 40;
 
     /** Senders pause above this depth; otherwise the slow workers would never catch up. */
-    private static final int MOST_WAITING = 200;
+    private static final int MAX_DEPTH = 200;
 
     private static final String NOT_APPLIED = "\"urn:raftqueue:not-applied:";
-    private static final Answer NOT_CONNECTED = new Answer(503, NOT_APPLIED);
+    private static final Response NOT_CONNECTED = new Response(503, NOT_APPLIED);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final DeliveryChecker checker = new DeliveryChecker(MAX_DELIVERIES);
     private final AtomicLong values = new AtomicLong();
     private final List<String> nodes;
     private final HistoryWriter history;
-    private volatile long waiting;
+    private volatile long depth;
 
     LeasedQueue(List<String> nodes, HistoryWriter history) {
         this.nodes = nodes;
@@ -54,19 +54,19 @@ final class LeasedQueue {
                 nodes.stream().map(HttpConnection::new).toList();
         private final Random random;
         /** Whether the last request was retried after it may already have been applied. */
-        private boolean repeated;
+        private boolean retried;
 
         Client(long seed) {
             random = new Random(seed);
         }
 
         /** Sends the request once; returns null if the outcome is unknown. */
-        private @Nullable Answer once(String method, String path, String body) {
+        private @Nullable Response tryRequest(String method, String path, String body) {
             try {
-                Answer answer = connections
+                Response response = connections
                         .get(random.nextInt(connections.size()))
-                        .exchange(method, path, body, PATIENCE_MILLIS);
-                return answer.status() < 500 || isRefused(answer) ? answer : null;
+                        .exchange(method, path, body, TIMEOUT_MILLIS);
+                return response.status() < 500 || isRetryable(response) ? response : null;
             } catch (NotConnectedException e) {
                 return NOT_CONNECTED;
             } catch (IOException e) {
@@ -75,27 +75,27 @@ final class LeasedQueue {
         }
 
         /** Retries the request until it definitely succeeds or fails permanently. */
-        private Answer certainly(String method, String path, String body) {
-            repeated = false;
-            Answer answer = once(method, path, body);
-            while (answer == null || isRefused(answer)) {
-                repeated |= answer == null;
+        private Response requestWithRetry(String method, String path, String body) {
+            retried = false;
+            Response response = tryRequest(method, path, body);
+            while (response == null || isRetryable(response)) {
+                retried |= response == null;
                 Clients.pause(PAUSE_MILLIS);
-                answer = once(method, path, body);
+                response = tryRequest(method, path, body);
             }
-            return answer;
+            return response;
         }
     }
 
     /** Whether the request was not applied and can be retried. */
-    private static boolean isRefused(Answer answer) {
-        return (answer.status() >= 500 || answer.status() == 429)
-                && answer.body().contains(NOT_APPLIED);
+    private static boolean isRetryable(Response response) {
+        return (response.status() >= 500 || response.status() == 429)
+                && response.body().contains(NOT_APPLIED);
     }
 
     void create() {
         new Client(0)
-                .certainly(
+                .requestWithRetry(
                         "PUT",
                         PATH,
                         "{\"lease\":\"%ds\",\"maxDeliveries\":%d,\"retryDelay\":\"100ms\",\"maxRetryDelay\":\"500ms\"}"
@@ -103,35 +103,35 @@ final class LeasedQueue {
     }
 
     /** Returns a sender that assigns half of its messages to one of its groups. */
-    Clients.Turn sender(int number) {
+    Clients.Step sender(int number) {
         var client = new Client(number);
         return () -> {
-            if (waiting > MOST_WAITING || client.random.nextInt(20) == 0) {
-                Answer queue = client.once("GET", PATH, "");
-                waiting = queue == null || queue.status() != 200
-                        ? waiting
+            if (depth > MAX_DEPTH || client.random.nextInt(20) == 0) {
+                Response queue = client.tryRequest("GET", PATH, "");
+                depth = queue == null || queue.status() != 200
+                        ? depth
                         : json(queue).path("depth").asLong();
             }
-            if (waiting > MOST_WAITING) {
+            if (depth > MAX_DEPTH) {
                 Clients.pause(PAUSE_MILLIS);
                 return;
             }
             long value = values.incrementAndGet();
             String group = client.random.nextBoolean() ? null : number + "-" + client.random.nextInt(4);
-            checker.sendBegins(value, group);
+            checker.onSendStart(value, group);
             String message = "{\"messages\":[{\"payload\":%d,\"key\":\"%d\"%s}]}"
                     .formatted(value, value, group == null ? "" : ",\"group\":\"" + group + "\"");
-            Answer answer = client.certainly("POST", PATH + "/messages:batch?timeout=5s", message);
-            if (answer.status() == 201) {
-                checker.sent(value, json(answer).path("ids").path(0).asText());
+            Response response = client.requestWithRetry("POST", PATH + "/messages:batch?timeout=5s", message);
+            if (response.status() == 201) {
+                checker.onSent(value, json(response).path("ids").path(0).asText());
             } else {
-                history.wrong("a send with a key returned " + answer);
+                history.violation("a send with a key returned " + response);
             }
             Clients.pause(PAUSE_MILLIS);
         };
     }
 
-    Clients.Turn worker(int number) {
+    Clients.Step worker(int number) {
         var client = new Client(100 + number);
         return () -> lease(client, false);
     }
@@ -139,71 +139,71 @@ final class LeasedQueue {
     /**
      * @param alwaysAck whether to acknowledge every message that is not poison
      */
-    private void lease(Client client, boolean diligent) {
-        checker.leaseBegins();
-        long asked = System.nanoTime();
-        Answer answer =
-                client.once("POST", PATH + "/lease?timeout=5s&wait=1s&max=" + (1 + client.random.nextInt(3)), "");
-        long answered = System.nanoTime();
+    private void lease(Client client, boolean alwaysAck) {
+        checker.onLeaseStart();
+        long requestedAt = System.nanoTime();
+        Response response =
+                client.tryRequest("POST", PATH + "/lease?timeout=5s&wait=1s&max=" + (1 + client.random.nextInt(3)), "");
+        long respondedAt = System.nanoTime();
         Map<Delivery, JsonNode> leased = new HashMap<>();
-        if (answer != null && answer.status() == 200) {
-            for (JsonNode message : json(answer).path("messages")) {
+        if (response != null && response.status() == 200) {
+            for (JsonNode message : json(response).path("messages")) {
                 leased.put(
-                        checker.leased(
+                        checker.onDelivery(
                                 message.path("payload").asLong(),
                                 message.path("id").asText(),
                                 message.path("deliveryCount").asInt(),
-                                asked,
-                                answered,
+                                requestedAt,
+                                respondedAt,
                                 LEASE_NANOS),
                         message);
             }
-        } else if (answer != null && isRefused(answer)) {
+        } else if (response != null && isRetryable(response)) {
             Clients.pause(PAUSE_MILLIS);
-        } else if (answer != null && answer.status() != 204) {
-            history.wrong("a lease returned " + answer);
+        } else if (response != null && response.status() != 204) {
+            history.violation("a lease returned " + response);
         }
-        checker.leaseEnded(answer != null);
-        leased.forEach((delivery, message) -> work(client, delivery, message, diligent));
+        checker.onLeaseEnd(response != null);
+        leased.forEach((delivery, message) -> work(client, delivery, message, alwaysAck));
     }
 
-    private void work(Client client, Delivery delivery, JsonNode message, boolean diligent) {
+    private void work(Client client, Delivery delivery, JsonNode message, boolean alwaysAck) {
         String receipt = message.path("receipt").asText();
         if (message.path("payload").asLong() % POISON == 0) {
-            settle(client, delivery, receipt, End.NACK, "/nack?error=poison");
+            settle(client, delivery, receipt, Settlement.NACK, "/nack?error=poison");
             return;
         }
-        int mood = diligent ? 0 : client.random.nextInt(100);
-        if (mood < 75) {
-            settle(client, delivery, receipt, End.ACK, "/ack");
-        } else if (mood < 82) {
-            settle(client, delivery, receipt, End.NACK, "/nack?delay=0s");
-        } else if (mood < 87) {
-            settle(client, delivery, receipt, End.RELEASE, "/release");
-        } else if (mood < 89) {
-            settle(client, delivery, receipt, End.REJECT, "/reject?reason=unwanted");
-        } else if (mood < 94) {
-            long asked = System.nanoTime();
-            Answer answer = client.once("POST", PATH + "/deliveries/" + receipt + "/extend", "");
-            if (answer != null && answer.status() == 204) {
-                checker.extended(delivery, asked, LEASE_NANOS);
+        int roll = alwaysAck ? 0 : client.random.nextInt(100);
+        if (roll < 75) {
+            settle(client, delivery, receipt, Settlement.ACK, "/ack");
+        } else if (roll < 82) {
+            settle(client, delivery, receipt, Settlement.NACK, "/nack?delay=0s");
+        } else if (roll < 87) {
+            settle(client, delivery, receipt, Settlement.RELEASE, "/release");
+        } else if (roll < 89) {
+            settle(client, delivery, receipt, Settlement.REJECT, "/reject?reason=unwanted");
+        } else if (roll < 94) {
+            long requestedAt = System.nanoTime();
+            Response response = client.tryRequest("POST", PATH + "/deliveries/" + receipt + "/extend", "");
+            if (response != null && response.status() == 204) {
+                checker.onExtended(delivery, requestedAt, LEASE_NANOS);
             }
             Clients.pause(TimeUnit.SECONDS.toMillis(LEASE_SECONDS) / 2);
-            settle(client, delivery, receipt, End.ACK, "/ack");
+            settle(client, delivery, receipt, Settlement.ACK, "/ack");
         } // otherwise the message is abandoned, and redelivered when its lease expires
     }
 
-    private void settle(Client client, Delivery delivery, String receipt, End end, String how) {
-        String path = PATH + "/deliveries/" + receipt + how;
-        checker.settles(delivery, end);
-        Answer answer = client.certainly("POST", path, "");
-        boolean stale = answer.status() == 409;
-        if (!stale && answer.status() != 204) {
-            history.wrong("a delivery was settled by " + how + " and returned " + answer);
+    private void settle(Client client, Delivery delivery, String receipt, Settlement end, String action) {
+        String path = PATH + "/deliveries/" + receipt + action;
+        checker.onSettleStart(delivery, end);
+        Response response = client.requestWithRetry("POST", path, "");
+        boolean stale = response.status() == 409;
+        if (!stale && response.status() != 204) {
+            history.violation("a delivery was settled by " + action + " and returned " + response);
         } else if (!stale
-                || !client.repeated) { // a retry of a request that was applied without a response may be reported as
-                                       // stale
-            checker.settled(delivery, stale, System.nanoTime());
+                || !client.retried) { // a retry of a request that was applied without a response may be reported as
+            // stale
+            checker.onSettled(delivery, stale, System.nanoTime());
         }
     }
 
@@ -213,41 +213,41 @@ final class LeasedQueue {
      */
     void finish() {
         var client = new Client(1);
-        JsonNode queue = json(client.certainly("GET", PATH, ""));
+        JsonNode queue = json(client.requestWithRetry("GET", PATH, ""));
         while (queue.path("depth").asLong()
                         + queue.path("leased").asLong()
                         + queue.path("delayed").asLong()
                 > 0) {
             lease(client, true);
-            queue = json(client.certainly("GET", PATH, ""));
+            queue = json(client.requestWithRetry("GET", PATH, ""));
         }
         Map<Long, Integer> dead = new HashMap<>();
-        JsonNode some = dead(client);
-        while (!some.isEmpty()) {
-            for (JsonNode message : some) {
+        JsonNode page = dead(client);
+        while (!page.isEmpty()) {
+            for (JsonNode message : page) {
                 dead.put(
                         message.path("payload").asLong(),
                         message.path("deliveryCount").asInt());
-                client.certainly(
+                client.requestWithRetry(
                         "DELETE", PATH + "/messages/" + message.path("id").asText(), "");
             }
-            some = dead(client);
+            page = dead(client);
         }
-        checker.end(dead, queue.path("sent").asLong()).forEach(history::wrong);
-        checker.figures().forEach(history::figure);
-        history.figure("messages dead-lettered", dead.size());
+        checker.finish(dead, queue.path("sent").asLong()).forEach(history::violation);
+        checker.stats().forEach(history::stat);
+        history.stat("messages dead-lettered", dead.size());
     }
 
     private static JsonNode dead(Client client) {
-        return json(client.certainly("GET", PATH + "/messages?state=dead&limit=100", ""))
+        return json(client.requestWithRetry("GET", PATH + "/messages?state=dead&limit=100", ""))
                 .path("messages");
     }
 
-    private static JsonNode json(Answer answer) {
+    private static JsonNode json(Response response) {
         try {
-            return JSON.readTree(answer.body());
+            return JSON.readTree(response.body());
         } catch (IOException e) {
-            throw new IllegalStateException("not JSON: " + answer, e);
+            throw new IllegalStateException("not JSON: " + response, e);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.raftqueue.server.chaos;
 
 import io.raftqueue.server.chaos.Cluster.NotRecoveredException;
-import io.raftqueue.server.chaos.HttpConnection.Answer;
+import io.raftqueue.server.chaos.HttpConnection.Response;
 import io.raftqueue.server.faults.NetworkLab;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,11 +17,11 @@ final class Operator {
      * Time for all members to be ready after a step. It usually takes seconds, but startup can be slow on a busy
      * machine.
      */
-    private static final Duration READY = Duration.ofSeconds(120);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(120);
 
-    private static final Duration STOPPED = Duration.ofSeconds(30);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final int CHANGE_MILLIS = 30_000;
-    private static final String ADVICE = "start it with an empty directory";
+    private static final String REMEDY = "start it with an empty directory";
 
     private final Path run;
     private final Cluster cluster;
@@ -29,22 +29,22 @@ final class Operator {
     private final Random random;
     private final ChaosLog log;
     private final ChaosRun.Settings settings;
-    private final List<Restarts> rollingRestarts = new ArrayList<>();
-    private Way way = Way.HTTP;
+    private final List<RestartInterval> rollingRestarts = new ArrayList<>();
+    private ChangeMethod changeMethod = ChangeMethod.HTTP;
     private int copies;
     private Duration longest = Duration.ZERO;
 
     /** The interval of a rolling restart, in {@link System#nanoTime()}. */
-    record Restarts(long from, long to) {}
+    record RestartInterval(long from, long to) {}
 
     /** How the membership is changed. */
-    private enum Way {
+    private enum ChangeMethod {
         HTTP,
         JMX,
         /** Through the new member's -paddr flag. */
         PADDR;
 
-        Way next() {
+        ChangeMethod next() {
             return values()[(ordinal() + 1) % values().length];
         }
     }
@@ -60,19 +60,19 @@ final class Operator {
 
     /** Performs a step and waits until all members are ready. */
     void step(FaultKind kind) throws IOException, InterruptedException {
-        Place place = cluster.anyPreferringTheLeader();
+        NodeSlot slot = cluster.anyPreferringTheLeader();
         switch (kind) {
             case ROLLING_RESTART -> rollingRestart();
-            case LOST_DIRECTORY -> loseDirectory(place);
-            case OLD_COPY -> putBackOldCopy(place);
-            case ADD -> add(cluster.freePlace().orElseThrow());
-            case REMOVE -> removeForGood(place);
+            case LOST_DIRECTORY -> loseDirectory(slot);
+            case OLD_COPY -> restoreOldCopy(slot);
+            case ADD -> add(cluster.freeSlot().orElseThrow());
+            case REMOVE -> removePermanently(slot);
             case REPLACE -> {
-                removeForGood(place);
-                add(place);
+                removePermanently(slot);
+                add(slot);
             }
-            case REMOVE_AND_RETURN -> removeAndReturn(place);
-            case MOVE -> move(place);
+            case REMOVE_AND_RETURN -> removeAndRejoin(slot);
+            case MOVE -> move(slot);
             case MOVE_ALL -> moveAll();
             case RESTORE -> restoreElsewhere();
             default -> throw new IllegalArgumentException(kind + " is not an operator step");
@@ -80,140 +80,140 @@ final class Operator {
         awaitReady("after '" + kind + "'", cluster.members());
     }
 
-    private void awaitReady(String when, List<Place> places) throws InterruptedException {
-        long began = System.nanoTime();
-        for (Place place : places) {
+    private void awaitReady(String when, List<NodeSlot> slots) throws InterruptedException {
+        long start = System.nanoTime();
+        for (NodeSlot slot : slots) {
             cluster.await(
-                    () -> place + " ready " + when + ": "
-                            + place.readiness().body().strip(),
-                    READY.minusNanos(System.nanoTime() - began),
+                    () -> slot + " ready " + when + ": "
+                            + slot.readiness().body().strip(),
+                    READY_TIMEOUT.minusNanos(System.nanoTime() - start),
                     () -> {
-                        if (!place.isRunning()) {
-                            throw new NotRecoveredException(place + " exited " + when + ": " + place.process());
+                        if (!slot.isRunning()) {
+                            throw new NotRecoveredException(slot + " exited " + when + ": " + slot.process());
                         }
-                        return place.isReady();
+                        return slot.isReady();
                     });
         }
-        Duration took = Duration.ofNanos(System.nanoTime() - began);
-        log.say("  ready %s: %s in %d ms".formatted(when, places, took.toMillis()));
+        Duration took = Duration.ofNanos(System.nanoTime() - start);
+        log.info("  ready %s: %s in %d ms".formatted(when, slots, took.toMillis()));
         longest = took.compareTo(longest) > 0 ? took : longest;
     }
 
-    private void stop(Place place) throws IOException, InterruptedException {
-        log.say("  SIGTERM " + place);
-        int code = place.terminate(STOPPED);
+    private void stop(NodeSlot slot) throws IOException, InterruptedException {
+        log.info("  SIGTERM " + slot);
+        int code = slot.terminate(STOP_TIMEOUT);
         if (code != 0 && code != 128 + 15) {
-            throw new NotRecoveredException(place + " exited with " + code + " after SIGTERM");
+            throw new NotRecoveredException(slot + " exited with " + code + " after SIGTERM");
         }
     }
 
-    private void startAndAwait(Place place) throws InterruptedException {
-        place.start();
-        awaitReady("after its start", List.of(place));
+    private void startAndAwait(NodeSlot slot) throws InterruptedException {
+        slot.start();
+        awaitReady("after its start", List.of(slot));
     }
 
     private void rollingRestart() throws IOException, InterruptedException {
-        long began = System.nanoTime();
-        for (Place place : cluster.shuffled()) {
-            stop(place);
-            startAndAwait(place);
+        long start = System.nanoTime();
+        for (NodeSlot slot : cluster.shuffled()) {
+            stop(slot);
+            startAndAwait(slot);
         }
-        rollingRestarts.add(new Restarts(began, System.nanoTime()));
+        rollingRestarts.add(new RestartInterval(start, System.nanoTime()));
     }
 
-    private void loseDirectory(Place place) throws IOException, InterruptedException {
-        log.say("  " + place + " loses its directory");
-        place.kill();
-        place.wipe();
+    private void loseDirectory(NodeSlot slot) throws IOException, InterruptedException {
+        log.info("  " + slot + " loses its directory");
+        slot.kill();
+        slot.wipe();
         settings.hold(random, 2);
-        startEmpty(place);
+        startEmpty(slot);
     }
 
     /** Starts with the same command line if that leads to the cluster, which the bootstrap node's -leader does not. */
-    private void startEmpty(Place place) throws InterruptedException {
-        List<Place> others = new ArrayList<>(cluster.members());
-        others.remove(place);
-        if (!place.begin().leadsToOneOf(others)) {
-            place.begin(Begin.through(cluster.otherThan(place)));
+    private void startEmpty(NodeSlot slot) throws InterruptedException {
+        List<NodeSlot> others = new ArrayList<>(cluster.members());
+        others.remove(slot);
+        if (!slot.startMode().leadsToOneOf(others)) {
+            slot.startMode(StartMode.through(cluster.otherThan(slot)));
         }
-        startAndAwait(place);
+        startAndAwait(slot);
     }
 
     /**
      * Restores an outdated copy of a directory, which the manual forbids but people do. The other members detect the
      * missing entries, and the node reports the remedy.
      */
-    private void putBackOldCopy(Place place) throws IOException, InterruptedException {
-        Path copy = copyOf(place);
+    private void restoreOldCopy(NodeSlot slot) throws IOException, InterruptedException {
+        Path copy = copyOf(slot);
         settings.hold(random, 3);
-        stop(place);
-        place.wipe();
-        log.say("  " + place + " is restored from its old directory");
-        Files.move(copy, place.directory());
-        place.start();
+        stop(slot);
+        slot.wipe();
+        log.info("  " + slot + " is restored from its old directory");
+        Files.move(copy, slot.directory());
+        slot.start();
         cluster.await(
-                () -> place + " is ready or reports the remedy: " + place.readiness(),
-                READY,
-                () -> place.isReady() || place.readiness().body().contains(ADVICE));
-        if (!place.isReady()) {
-            stop(place);
-            place.wipe();
-            startEmpty(place);
+                () -> slot + " is ready or reports the remedy: " + slot.readiness(),
+                READY_TIMEOUT,
+                () -> slot.isReady() || slot.readiness().body().contains(REMEDY));
+        if (!slot.isReady()) {
+            stop(slot);
+            slot.wipe();
+            startEmpty(slot);
         }
     }
 
     /** Stops the member, copies its directory and starts it again. */
-    private Path copyOf(Place place) throws IOException, InterruptedException {
-        stop(place);
+    private Path copyOf(NodeSlot slot) throws IOException, InterruptedException {
+        stop(slot);
         Path copy = run.resolve("data").resolve("copy" + ++copies);
-        Place.copy(place.directory(), copy);
-        startAndAwait(place);
+        NodeSlot.copy(slot.directory(), copy);
+        startAndAwait(slot);
         return copy;
     }
 
-    private void add(Place place) throws IOException, InterruptedException {
-        way = way.next();
-        place.rename();
-        log.say("  " + place + " is new, added through " + way);
-        place.begin(way == Way.PADDR ? Begin.through(cluster.any()) : Begin.WAITING);
-        place.start();
-        if (way != Way.PADDR) {
-            change("join of " + place, () -> way == Way.HTTP ? joinByHttp(place) : joinByJmx(place));
+    private void add(NodeSlot slot) throws IOException, InterruptedException {
+        changeMethod = changeMethod.next();
+        slot.rename();
+        log.info("  " + slot + " is new, added through " + changeMethod);
+        slot.startMode(changeMethod == ChangeMethod.PADDR ? StartMode.through(cluster.any()) : StartMode.WAITING);
+        slot.start();
+        if (changeMethod != ChangeMethod.PADDR) {
+            change("join of " + slot, () -> changeMethod == ChangeMethod.HTTP ? joinByHttp(slot) : joinByJmx(slot));
         }
-        cluster.members().add(place);
-        awaitReady("after it was added", List.of(place));
+        cluster.members().add(slot);
+        awaitReady("after it was added", List.of(slot));
     }
 
-    private boolean joinByHttp(Place place) throws IOException {
-        String body = "{\"id\":\"%s\",\"address\":\"%s\"}".formatted(place.id(), place.raftAddress());
-        Answer answer = cluster.any().ask("POST", "/join?timeout=20s", body, CHANGE_MILLIS);
-        return done(answer, 201, 202);
+    private boolean joinByHttp(NodeSlot slot) throws IOException {
+        String body = "{\"id\":\"%s\",\"address\":\"%s\"}".formatted(slot.id(), slot.raftAddress());
+        Response response = cluster.any().request("POST", "/join?timeout=20s", body, CHANGE_MILLIS);
+        return done(response, 201, 202);
     }
 
-    private boolean joinByJmx(Place place) throws IOException {
-        return JmxOperation.call(lab, cluster.any(), "join", place.id(), place.raftAddress());
+    private boolean joinByJmx(NodeSlot slot) throws IOException {
+        return JmxOperation.call(lab, cluster.any(), "join", slot.id(), slot.raftAddress());
     }
 
-    private void remove(Place place) throws InterruptedException {
-        way = way.next();
-        log.say("  " + place + " is removed by " + (way == Way.JMX ? "JMX" : "HTTP"));
-        change("removal of " + place, () -> {
-            Place asked = cluster.otherThan(place);
-            return way == Way.JMX
-                    ? JmxOperation.call(lab, asked, "remove", place.id())
-                    : done(asked.ask("DELETE", "/members/" + place.id() + "?timeout=20s", CHANGE_MILLIS), 204, 404);
+    private void remove(NodeSlot slot) throws InterruptedException {
+        changeMethod = changeMethod.next();
+        log.info("  " + slot + " is removed by " + (changeMethod == ChangeMethod.JMX ? "JMX" : "HTTP"));
+        change("removal of " + slot, () -> {
+            NodeSlot target = cluster.otherThan(slot);
+            return changeMethod == ChangeMethod.JMX
+                    ? JmxOperation.call(lab, target, "remove", slot.id())
+                    : done(target.request("DELETE", "/members/" + slot.id() + "?timeout=20s", CHANGE_MILLIS), 204, 404);
         });
-        cluster.await(() -> place + " reports that it was removed", READY, place::saysRemoved);
+        cluster.await(() -> slot + " reports that it was removed", READY_TIMEOUT, slot::reportsRemoved);
     }
 
     /** Retries a membership change until it is done, because a response may be lost. */
-    private void change(String what, Cluster.Condition done) throws InterruptedException {
-        cluster.await(() -> what, READY, () -> {
+    private void change(String description, Cluster.Condition done) throws InterruptedException {
+        cluster.await(() -> description, READY_TIMEOUT, () -> {
             try {
                 return done.holds();
-            } catch (IOException notNow) {
-                log.say("  " + what + ": " + brief(notNow));
-                throw notNow;
+            } catch (IOException failure) {
+                log.info("  " + description + ": " + brief(failure));
+                throw failure;
             }
         });
     }
@@ -224,75 +224,75 @@ final class Operator {
         return line.substring(Math.max(0, line.length() - 300));
     }
 
-    private boolean done(Answer answer, int status, int orStatus) throws IOException {
-        if (answer.status() != status && answer.status() != orStatus) {
-            throw new IOException(answer.toString().strip());
+    private boolean done(Response response, int status, int orStatus) throws IOException {
+        if (response.status() != status && response.status() != orStatus) {
+            throw new IOException(response.toString().strip());
         }
         return true;
     }
 
-    private void removeForGood(Place place) throws IOException, InterruptedException {
-        remove(place);
-        stop(place);
-        place.wipe();
-        cluster.members().remove(place);
-        awaitReady("without " + place, cluster.members());
+    private void removePermanently(NodeSlot slot) throws IOException, InterruptedException {
+        remove(slot);
+        stop(slot);
+        slot.wipe();
+        cluster.members().remove(slot);
+        awaitReady("without " + slot, cluster.members());
     }
 
     /** Removes a member and restarts it with its directory and a command line that rejoins. */
-    private void removeAndReturn(Place place) throws IOException, InterruptedException {
-        remove(place);
-        stop(place);
+    private void removeAndRejoin(NodeSlot slot) throws IOException, InterruptedException {
+        remove(slot);
+        stop(slot);
         settings.hold(random, 2);
-        place.begin(Begin.through(cluster.otherThan(place)));
-        place.start();
-        if (place.isEmbedded()) { // an embedded node does not rejoin automatically, because its log records the removal
-            change("return of " + place, () -> joinByHttp(place));
+        slot.startMode(StartMode.through(cluster.otherThan(slot)));
+        slot.start();
+        if (slot.isEmbedded()) { // an embedded node does not rejoin automatically, because its log records the removal
+            change("return of " + slot, () -> joinByHttp(slot));
         }
-        awaitReady("after its return", List.of(place));
+        awaitReady("after its return", List.of(slot));
     }
 
-    private void move(Place from) throws IOException, InterruptedException {
-        if (cluster.freePlace().isEmpty()) {
-            removeForGood(cluster.otherThan(from));
+    private void move(NodeSlot from) throws IOException, InterruptedException {
+        if (cluster.freeSlot().isEmpty()) {
+            removePermanently(cluster.otherThan(from));
         }
-        Place to = cluster.freePlace().orElseThrow();
+        NodeSlot to = cluster.freeSlot().orElseThrow();
         stop(from);
-        Place.rotate(List.of(from, to));
-        log.say("  " + to + " moved to " + to.raftAddress());
+        NodeSlot.rotate(List.of(from, to));
+        log.info("  " + to + " moved to " + to.raftAddress());
         cluster.members().set(cluster.members().indexOf(from), to);
-        if (to.begin().flag().startsWith("-members=")) {
-            to.begin(Begin.members(cluster.members()));
+        if (to.startMode().flag().startsWith("-members=")) {
+            to.startMode(StartMode.members(cluster.members()));
         }
         startAndAwait(to);
     }
 
     private void moveAll() throws IOException, InterruptedException {
-        List<Place> order = cluster.shuffled();
-        for (Place place : order) {
-            stop(place);
+        List<NodeSlot> order = cluster.shuffled();
+        for (NodeSlot slot : order) {
+            stop(slot);
         }
-        Place.rotate(order);
-        log.say("  members swapped addresses: " + order);
-        Begin all = Begin.members(cluster.members());
-        for (Place place : order) {
-            place.begin(all);
-            place.start();
+        NodeSlot.rotate(order);
+        log.info("  members swapped addresses: " + order);
+        StartMode all = StartMode.members(cluster.members());
+        for (NodeSlot slot : order) {
+            slot.startMode(all);
+            slot.start();
         }
     }
 
     private void restoreElsewhere() throws IOException, InterruptedException {
         var backup = new Backup(run.resolve("restored" + ++copies), cluster, random, log);
         try (backup) {
-            backup.begin();
-            for (Place place : cluster.shuffled()) {
-                backup.add(place, copyOf(place));
+            backup.start();
+            for (NodeSlot slot : cluster.shuffled()) {
+                backup.add(slot, copyOf(slot));
             }
-            backup.restore(READY);
+            backup.restore(READY_TIMEOUT);
         }
     }
 
-    List<Restarts> rollingRestarts() {
+    List<RestartInterval> rollingRestarts() {
         return rollingRestarts;
     }
 

@@ -10,50 +10,50 @@ record Report(
         ChaosRun.Settings settings,
         Duration took,
         Map<FaultKind, Integer> faults,
-        List<String> leftOut,
+        List<String> skipped,
         int leaderChanges,
         int processesEnded,
         Duration longestUntilReady,
         long longestGapOfRestarts,
         History history,
-        List<String> verdicts) {
+        List<String> violations) {
     /** One HTTP consumer, plus in an embedded member one polling, eight processing and eight cancelling takes. */
     private static final int TAKERS_PER_PROCESS = 18;
 
-    static final int LEAST_LEADER_CHANGES = 3;
-    private static final double LEAST_ANSWERED_PERCENT = 60;
-    private static final double MOST_UNKNOWN_TAKES_PERCENT = 0.01;
+    static final int MIN_LEADER_CHANGES = 3;
+    private static final double MIN_SUCCESS_PERCENT = 60;
+    private static final double MAX_UNKNOWN_TAKES_PERCENT = 0.01;
 
     /** Returns the reasons why this run is inconclusive, or an empty list if it is valid. */
     List<String> invalid() {
         List<String> reasons = new ArrayList<>();
-        if (history.answeredPercent() < LEAST_ANSWERED_PERCENT) {
-            reasons.add("only %.1f %% of the calls succeeded".formatted(history.answeredPercent()));
+        if (history.successPercent() < MIN_SUCCESS_PERCENT) {
+            reasons.add("only %.1f %% of the calls succeeded".formatted(history.successPercent()));
         }
-        if (leaderChanges < LEAST_LEADER_CHANGES) {
+        if (leaderChanges < MIN_LEADER_CHANGES) {
             reasons.add("only " + leaderChanges + " leader changes");
         }
         faults.forEach((kind, times) -> {
-            if (times < settings.floorPerKind()) {
+            if (times < settings.minFaultsPerKind()) {
                 reasons.add("only " + times + " times: " + kind);
             }
         });
         // In a short run, a single such take would exceed the limit.
-        if (!settings.brief() && history.unknownTakesPercent() > MOST_UNKNOWN_TAKES_PERCENT) {
+        if (!settings.brief() && history.unknownTakesPercent() > MAX_UNKNOWN_TAKES_PERCENT) {
             reasons.add("%.4f %% of the takes had an unknown outcome".formatted(history.unknownTakesPercent()));
         }
-        if (history.cutTakes() > (long) TAKERS_PER_PROCESS * processesEnded) {
+        if (history.interruptedTakes() > (long) TAKERS_PER_PROCESS * processesEnded) {
             reasons.add("%d takes were interrupted, but only %d processes exited"
-                    .formatted(history.cutTakes(), processesEnded));
+                    .formatted(history.interruptedTakes(), processesEnded));
         }
-        if (history.figures().getOrDefault("messages acknowledged by workers", 0L) == 0) {
+        if (history.stats().getOrDefault("messages acknowledged by workers", 0L) == 0) {
             reasons.add("no worker acknowledged anything");
         }
         return reasons;
     }
 
     private String result() {
-        return verdicts.isEmpty() ? invalid().isEmpty() ? "GREEN" : "INVALID" : "BAD";
+        return violations.isEmpty() ? invalid().isEmpty() ? "GREEN" : "INVALID" : "BAD";
     }
 
     @Override
@@ -61,7 +61,7 @@ record Report(
         var text = new StringBuilder("chaos: %s, seed %d, %d nodes, %d:%02d minutes%n"
                 .formatted(result(), settings.seed(), settings.nodes(), took.toMinutes(), took.toSecondsPart()));
         faults.forEach((kind, times) -> line(text, kind.toString(), times));
-        leftOut.forEach(what -> text.append("  ").append(what).append(System.lineSeparator()));
+        skipped.forEach(label -> text.append("  ").append(label).append(System.lineSeparator()));
         line(
                 text,
                 "faults",
@@ -72,7 +72,7 @@ record Report(
         line(text, "messages taken", history.taken());
         line(text, "found empty", history.empty());
         line(text, "processes stopped", processesEnded);
-        line(text, "takes interrupted by a process exit", history.cutTakes());
+        line(text, "takes interrupted by a process exit", history.interruptedTakes());
         line(
                 text,
                 "takes of unknown outcome",
@@ -80,18 +80,21 @@ record Report(
         line(
                 text,
                 "messages consumed by such takes",
-                "%d (%.4f %%)".formatted(history.missing(), history.goneUnseenPercent()));
-        history.figures().forEach((what, number) -> line(text, what, number));
-        line(text, "calls that succeeded", "%.1f %%".formatted(history.answeredPercent()));
+                "%d (%.4f %%)".formatted(history.missing(), history.missingPercent()));
+        history.stats().forEach((label, number) -> line(text, label, number));
+        line(text, "calls that succeeded", "%.1f %%".formatted(history.successPercent()));
         line(text, "longest gap without an acknowledgement", history.longestGapMillis() + " ms");
         line(text, "longest such gap in a rolling restart", longestGapOfRestarts + " ms");
         line(text, "longest time to ready after a step", longestUntilReady.toMillis() + " ms");
-        line(text, "verdicts", verdicts.isEmpty() ? "none: nothing lost, doubled, reordered, wrongly empty" : verdicts);
+        line(
+                text,
+                "verdicts",
+                violations.isEmpty() ? "none: nothing lost, doubled, reordered, wrongly empty" : violations);
         invalid().forEach(reason -> line(text, "INVALID", reason));
         return text.toString();
     }
 
-    private static void line(StringBuilder text, String what, Object figure) {
-        text.append("  %-40s %s%n".formatted(what, figure));
+    private static void line(StringBuilder text, String label, Object value) {
+        text.append("  %-40s %s%n".formatted(label, value));
     }
 }

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLSocketFactory;
 final class Secrets {
     private static final String PROPERTY = "chaos.secrets";
     /** Cached credentials, by directory. */
-    private static final Map<String, OfClient> READ = new ConcurrentHashMap<>();
+    private static final Map<String, ClientCredentials> CACHE = new ConcurrentHashMap<>();
 
     private final Path directory;
     private final TestAuthority authority = new TestAuthority("chaos");
@@ -78,22 +78,22 @@ final class Secrets {
     }
 
     /** Disables TLS for the clients of this process. */
-    void forget() {
+    void disable() {
         System.clearProperty(PROPERTY);
     }
 
     /** Returns the credentials for this process's clients, or empty in a run without TLS. */
-    static Optional<OfClient> ofClients() {
+    static Optional<ClientCredentials> clientCredentials() {
         return Optional.ofNullable(System.getProperty(PROPERTY))
-                .map(directory -> READ.computeIfAbsent(directory, each -> OfClient.read(Path.of(each))));
+                .map(directory -> CACHE.computeIfAbsent(directory, path -> ClientCredentials.read(Path.of(path))));
     }
 
     /** The credentials of a client. */
-    record OfClient(SSLSocketFactory sockets, String token) {
-        private static OfClient read(Path directory) {
+    record ClientCredentials(SSLSocketFactory sockets, String token) {
+        private static ClientCredentials read(Path directory) {
             try {
-                return new OfClient(
-                        Trust.in(directory.resolve("ca.pem")).getSocketFactory(),
+                return new ClientCredentials(
+                        Trust.contextFor(directory.resolve("ca.pem")).getSocketFactory(),
                         Files.readString(directory.resolve("token")));
             } catch (IOException | GeneralSecurityException e) {
                 throw new IllegalStateException("the secrets in " + directory + " cannot be used", e);
@@ -101,7 +101,7 @@ final class Secrets {
         }
 
         /** Layers TLS over a connected socket. The host name is not verified, because members move between slots. */
-        Socket over(Socket plain, String address) throws IOException {
+        Socket wrap(Socket plain, String address) throws IOException {
             return sockets.createSocket(plain, address, plain.getPort(), true);
         }
 

@@ -28,10 +28,10 @@ class ClusterClientTest {
     }
 
     /** Starts a server that counts requests and returns a fixed response. Status 0 closes the connection instead. */
-    private HostPort server(AtomicInteger asked, int status, String body) throws Exception {
+    private HostPort server(AtomicInteger requests, int status, String body) throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
-            asked.incrementAndGet();
+            requests.incrementAndGet();
             exchange.getRequestBody().readAllBytes();
             if (status != 0) {
                 exchange.sendResponseHeaders(status, body.isEmpty() ? -1 : body.length());
@@ -45,18 +45,18 @@ class ClusterClientTest {
     }
 
     private static ClusterClient client(HostPort... servers) {
-        return new ClusterClient(Arrays.asList(servers), Login.NONE);
+        return new ClusterClient(Arrays.asList(servers), ClientCredentials.NONE);
     }
 
     @Test
-    void theNextServerIsAskedWhenOneIsGoneOrCannotServe() throws Exception {
-        var asked = new AtomicInteger();
-        HostPort gone;
+    void failsOverWhenServerIsDownOrUnavailable() throws Exception {
+        var requests = new AtomicInteger();
+        HostPort down;
         try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            gone = new HostPort("127.0.0.1", closed.getLocalPort());
+            down = new HostPort("127.0.0.1", closed.getLocalPort());
         }
         String noLeader = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
-        ClusterClient client = client(gone, server(asked, 503, noLeader), server(asked, 201, "{\"id\":\"7\"}"));
+        ClusterClient client = client(down, server(requests, 503, noLeader), server(requests, 201, "{\"id\":\"7\"}"));
 
         assertThat(client.post("/queues/orders/messages")
                         .body("hi")
@@ -70,31 +70,31 @@ class ClusterClientTest {
                         .path("id")
                         .asText())
                 .isEqualTo("7");
-        assertThat(asked)
+        assertThat(requests)
                 .as("later requests start with the server that succeeded")
                 .hasValue(3);
 
-        assertThatThrownBy(() -> client(gone).get("/queues").json()).hasMessageContaining("no response from " + gone);
+        assertThatThrownBy(() -> client(down).get("/queues").json()).hasMessageContaining("no response from " + down);
     }
 
     @Test
-    void whatMayHaveBeenDoneIsRepeatedOnlyIfThatIsSafe() throws Exception {
+    void unknownOutcomeIsRetriedOnlyIfIdempotent() throws Exception {
         var first = new AtomicInteger();
         var second = new AtomicInteger();
-        HostPort ends = server(first, 0, "");
-        HostPort serves = server(second, 200, "{}");
+        HostPort closing = server(first, 0, "");
+        HostPort healthy = server(second, 200, "{}");
 
         assertThatThrownBy(() ->
-                        client(ends, serves).post("/queues/orders/receive").json())
+                        client(closing, healthy).post("/queues/orders/receive").json())
                 .hasMessageContaining("it may have been applied");
         assertThat(second).hasValue(0);
 
-        client(ends, serves).post("/queues/orders/messages").repeatable().json();
+        client(closing, healthy).post("/queues/orders/messages").idempotent().json();
         assertThat(second).hasValue(1);
     }
 
     @Test
-    void aBodyThatEndsEarlyIsNoWholeOne() throws Exception {
+    void truncatedBodyFailsTheRead() throws Exception {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         servers.add(server);
         server.createContext("/", exchange -> {
@@ -112,14 +112,15 @@ class ClusterClientTest {
     }
 
     @Test
-    void aRefusalIsOneLineWithItsCure() throws Exception {
-        var asked = new AtomicInteger();
-        String no = "{\"type\":\"urn:raftqueue:not-applied:no-token\",\"detail\":\"there is no token\"}";
+    void errorIsOneLineWithRemedy() throws Exception {
+        var requests = new AtomicInteger();
+        String problem = "{\"type\":\"urn:raftqueue:not-applied:no-token\",\"detail\":\"there is no token\"}";
 
-        assertThatThrownBy(() -> client(server(asked, 401, no)).get("/queues").json())
+        assertThatThrownBy(() ->
+                        client(server(requests, 401, problem)).get("/queues").json())
                 .hasMessage("there is no token; pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
         assertThatThrownBy(() ->
-                        client(server(asked, 404, "<html>")).get("/queues").json())
+                        client(server(requests, 404, "<html>")).get("/queues").json())
                 .hasMessageContaining("set --server to the HTTP address of a RaftQueue node");
     }
 }

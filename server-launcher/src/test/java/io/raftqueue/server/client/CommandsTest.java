@@ -56,22 +56,22 @@ class CommandsTest {
         node.close();
     }
 
-    private static Typed queue(String... arguments) {
-        return Typed.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
+    private static CommandRun queue(String... arguments) {
+        return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
     }
 
-    private static Typed queueWith(byte[] stdin, String... arguments) {
-        InputStream before = System.in;
+    private static CommandRun queueWithStdin(byte[] stdin, String... arguments) {
+        InputStream originalStdin = System.in;
         System.setIn(new ByteArrayInputStream(stdin));
         try {
             return queue(arguments);
         } finally {
-            System.setIn(before);
+            System.setIn(originalStdin);
         }
     }
 
-    private static Typed queueWith(String stdin, String... arguments) {
-        return queueWith(stdin.getBytes(StandardCharsets.UTF_8), arguments);
+    private static CommandRun queueWithStdin(String stdin, String... arguments) {
+        return queueWithStdin(stdin.getBytes(StandardCharsets.UTF_8), arguments);
     }
 
     private static List<String> bodies(String queue) {
@@ -81,7 +81,7 @@ class CommandsTest {
     }
 
     @Test
-    void aMessageComesBackWithAllThatItWasSentWith() {
+    void messageRoundTripsWithItsMetadata() {
         assertThat(queue("send", "one", "Gr\u00fc\u00dfe", "--header=from=K\u00f6ln", "--key=A-1", "--group=c1")
                         .out())
                 .isEqualTo("{\"id\":\"1\"}" + System.lineSeparator());
@@ -96,13 +96,13 @@ class CommandsTest {
         assertThat(queue("receive", "one").out())
                 .contains("\"payload\":\"Gr\u00fc\u00dfe\"")
                 .doesNotContain("receipt");
-        assertThat(queue("receive", "one")).isEqualTo(new Typed(CommandFailure.NOTHING, "", ""));
-        assertThat(queue("peek", "one").code()).isEqualTo(CommandFailure.NOTHING);
+        assertThat(queue("receive", "one")).isEqualTo(new CommandRun(CommandFailure.NOT_FOUND, "", ""));
+        assertThat(queue("peek", "one").code()).isEqualTo(CommandFailure.NOT_FOUND);
     }
 
     @Test
-    void eachLineIsAMessageAsPeopleAndTheirToolsWriteThem() {
-        assertThat(queueWith("\ufeff{\"a\": 1.50e+300}\r\n\r\nplain \"text\"\n[1,", "send", "lines")
+    void sendHandlesBomCrlfAndBlankLines() {
+        assertThat(queueWithStdin("\ufeff{\"a\": 1.50e+300}\r\n\r\nplain \"text\"\n[1,", "send", "lines")
                         .out())
                 .isEqualTo("{\"sent\":3}" + System.lineSeparator());
 
@@ -112,7 +112,7 @@ class CommandsTest {
     }
 
     @Test
-    void moreLinesThanAQueueHoldsGoThroughItWhileSomebodyReceives() {
+    void sendAppliesBackpressureOnBoundedQueue() {
         RaftQueue<String> narrow = node.queue("narrow", PayloadCodec.string());
         narrow.configure(settings -> settings.maxMessages(7));
         List<String> lines = IntStream.range(0, 50).mapToObj(i -> "line " + i).toList();
@@ -120,17 +120,18 @@ class CommandsTest {
                 .map(line -> narrow.pollAsync(Duration.ofMinutes(1)).join())
                 .toList());
 
-        Typed sent = queueWith(String.join("\n", lines), "send", "narrow");
+        CommandRun sent = queueWithStdin(String.join("\n", lines), "send", "narrow");
 
-        assertThat(sent).isEqualTo(new Typed(0, "{\"sent\":50}" + System.lineSeparator(), ""));
+        assertThat(sent).isEqualTo(new CommandRun(0, "{\"sent\":50}" + System.lineSeparator(), ""));
         assertThat(received.join()).isEqualTo(lines);
     }
 
     @Test
-    void manyLinesKeepTheirOrderAndTheFirstCanBeSkipped() {
+    void sendKeepsOrderAndSkipsLeadingLines() {
         String lines = IntStream.rangeClosed(1, 2_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
-        assertThat(queueWith(lines, "send", "many", "-", "--skip=100").out()).contains("2400");
+        assertThat(queueWithStdin(lines, "send", "many", "-", "--skip=100").out())
+                .contains("2400");
 
         assertThat(bodies("many"))
                 .containsExactlyElementsOf(IntStream.rangeClosed(101, 2_500)
@@ -143,13 +144,13 @@ class CommandsTest {
      * deduplicated.
      */
     @Test
-    void anEmptyKeyIsAWrongCommandLine() {
-        assertThat(queueWith("tick\n", "send", "ticks", "--key=").code()).isEqualTo(CommandFailure.USAGE);
+    void emptyKeyIsUsageError() {
+        assertThat(queueWithStdin("tick\n", "send", "ticks", "--key=").code()).isEqualTo(CommandFailure.USAGE);
     }
 
     @Test
-    void aNumberMayStandRightBehindItsLetter() {
-        queueWith("1\n2\n3\n", "send", "near");
+    void shortOptionAcceptsAttachedValue() {
+        queueWithStdin("1\n2\n3\n", "send", "near");
 
         assertThat(queue("peek", "near", "-n2").lines()).hasSize(2);
         assertThat(queue("receive", "-n1", "near").lines()).hasSize(1);
@@ -161,10 +162,10 @@ class CommandsTest {
     }
 
     @Test
-    void whatIsRefusedNamesItsLinesAndHowToGoOn() {
+    void rejectedBatchReportsLinesAndHowToResume() {
         String lines = IntStream.rangeClosed(1, 1_500).mapToObj(i -> i + "\n").collect(Collectors.joining());
 
-        Typed sent = queueWith(lines + "x".repeat(2 << 20), "send", "big");
+        CommandRun sent = queueWithStdin(lines + "x".repeat(2 << 20), "send", "big");
 
         assertThat(sent.code()).isEqualTo(CommandFailure.RUNTIME);
         assertThat(sent.err()).contains("lines 1001 to 1501 were not sent", "resume with --skip=1000");
@@ -172,21 +173,22 @@ class CommandsTest {
     }
 
     @Test
-    void stdinCanBeOneMessageOfAnyBytes() {
+    void wholeSendsBinaryStdinAsOneMessage() {
         byte[] bytes = {0, 1, (byte) 0xff, 10, 13};
 
-        assertThat(queueWith(bytes, "send", "whole", "--whole").code()).isZero();
+        assertThat(queueWithStdin(bytes, "send", "whole", "--whole").code()).isZero();
 
         assertThat(queue("peek", "whole").out()).contains("application/octet-stream", "\"payloadBase64\":\"AAH/Cg0=\"");
     }
 
     /** A byte-based parser would also accept UTF-16 and a byte order mark. */
     @Test
-    void whatIsOnlyNearlyJsonIsText() {
-        assertThat(queueWith("1\0\n\0[\n{\"a\":1}}\n{\"a\":2}\n", "send", "nearly")
+    void almostJsonIsSentAsText() {
+        assertThat(queueWithStdin("1\0\n\0[\n{\"a\":1}}\n{\"a\":2}\n", "send", "nearly")
                         .code())
                 .isZero();
-        assertThat(queueWith("\ufeff{\"a\":\n3}", "send", "nearly", "--whole").code())
+        assertThat(queueWithStdin("\ufeff{\"a\":\n3}", "send", "nearly", "--whole")
+                        .code())
                 .isZero();
 
         assertThat(bodies("nearly"))
@@ -194,7 +196,7 @@ class CommandsTest {
     }
 
     @Test
-    void aSendWithoutAnAnswerIsInDoubt() throws Exception {
+    void sendWithoutResponseHasUnknownOutcome() throws Exception {
         HttpServer silent = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         silent.createContext("/", exchange -> {
             exchange.getRequestBody().readAllBytes();
@@ -202,22 +204,23 @@ class CommandsTest {
         });
         silent.start();
         try {
-            HostPort address = HostPort.parse("127.0.0.1:" + silent.getAddress().getPort(), HostPort.Use.TO_REACH);
-            var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), "doubt");
+            HostPort address = HostPort.parse("127.0.0.1:" + silent.getAddress().getPort(), HostPort.Use.CONNECT);
+            var sender = new BatchSender(new ClusterClient(List.of(address), ClientCredentials.NONE), "doubt");
 
             assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
                     .isInstanceOfSatisfying(
                             CommandFailure.class,
-                            failure -> assertThat(failure.isInDoubt()).isTrue());
+                            failure -> assertThat(failure.isOutcomeUnknown()).isTrue());
         } finally {
             silent.stop(0);
         }
     }
 
     @Test
-    void messagesMoveInOrderAndWhole() {
-        queueWith("{\"n\":12345678901234567890.10}\ntext\n", "send", "from", "--header=source=shop", "--group=c42");
-        queueWith(new byte[] {(byte) 0xff}, "send", "from", "--whole");
+    void moveKeepsOrderAndMetadata() {
+        queueWithStdin(
+                "{\"n\":12345678901234567890.10}\ntext\n", "send", "from", "--header=source=shop", "--group=c42");
+        queueWithStdin(new byte[] {(byte) 0xff}, "send", "from", "--whole");
 
         assertThat(queue("move", "from", "to").out()).contains("{\"moved\":3}");
 
@@ -229,13 +232,14 @@ class CommandsTest {
                                         "{\"n\":12345678901234567890.10}", "\"source\":\"shop\"", "\"group\":\"c42\""),
                         text -> assertThat(text).contains("\"payload\":\"text\"", "text/plain"),
                         bytes -> assertThat(bytes).contains("\"payloadBase64\":\"/w==\"", "octet-stream"));
-        assertThat(queue("move", "from", "to").code()).isEqualTo(CommandFailure.NOTHING);
+        assertThat(queue("move", "from", "to").code()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(queue("move", "to", "to").err()).contains("specify a different destination");
     }
 
     @Test
-    void theNewestThatWaitAreShownAlsoWhenMostAreGone() {
-        queueWith(IntStream.rangeClosed(1, 60).mapToObj(i -> i + "\n").collect(Collectors.joining()), "send", "tail");
+    void tailShowsNewestAfterOthersWereConsumed() {
+        queueWithStdin(
+                IntStream.rangeClosed(1, 60).mapToObj(i -> i + "\n").collect(Collectors.joining()), "send", "tail");
         queue("receive", "tail", "--max=30");
 
         assertThat(queue("tail", "tail", "--max=3").lines())
@@ -246,7 +250,7 @@ class CommandsTest {
 
     @Test
     @Timeout(60)
-    void followingShowsOnlyNewOnesIfNoOldOnesAreAskedFor() throws InterruptedException {
+    void followWithMaxZeroShowsOnlyNewMessages() throws InterruptedException {
         queue("send", "followed", "old");
         var out = new StringWriter();
         var tail = new Thread(() -> Main.commandLine(Map.of(ServerOptions.SERVER, http.address()))
@@ -267,7 +271,7 @@ class CommandsTest {
     }
 
     @Test
-    void settingsAreShownAndPurgesAsk() {
+    void setShowsSettingsAndPurgeNeedsConfirmation() {
         assertThat(queue("set", "own", "maxDeliveries=5", "lease=5m", "paused=false", "--json=false")
                         .lines())
                 .contains("maxDeliveries        5", "lease                5m", "paused               false");
@@ -277,7 +281,7 @@ class CommandsTest {
                 .startsWith("remove 1 messages from own? cannot prompt without a terminal: add --yes");
         assertThat(queue("purge", "own", "--yes").out()).contains("{\"purged\":1}");
         assertThat(queue("delete", "own", "--yes").code()).isZero();
-        assertThat(queue("delete", "own", "--yes").code()).isEqualTo(CommandFailure.NOTHING);
+        assertThat(queue("delete", "own", "--yes").code()).isEqualTo(CommandFailure.NOT_FOUND);
     }
 
     @ParameterizedTest
@@ -307,11 +311,11 @@ class CommandsTest {
                 "work own -- ./nothing.sh | cannot find executable ./nothing.sh",
                 "peek own --server=localhost | address --server=localhost is malformed: it has no port",
             })
-    void wrongWordsGetOneLineThatHelps(String line, String help) {
-        Typed typed = queue(line.split(" "));
+    void invalidArgumentsGetHelpfulError(String line, String help) {
+        CommandRun result = queue(line.split(" "));
 
-        assertThat(typed.code()).isIn(CommandFailure.USAGE, CommandFailure.RUNTIME);
-        assertThat(typed.err().lines().findFirst().orElse("")).startsWith(help);
+        assertThat(result.code()).isIn(CommandFailure.USAGE, CommandFailure.RUNTIME);
+        assertThat(result.err().lines().findFirst().orElse("")).startsWith(help);
     }
 
     @ParameterizedTest
@@ -322,11 +326,11 @@ class CommandsTest {
         "send own x --ttl=400d, 366d",
         "set own lease=400d, 12h"
     })
-    void aTimeThatNoNodeTakesIsAWrongCommandLine(String line, String longest) {
-        Typed typed = queue(line.split(" "));
+    void durationOutOfRangeIsUsageError(String line, String max) {
+        CommandRun result = queue(line.split(" "));
 
-        assertThat(typed.code()).isEqualTo(CommandFailure.USAGE);
-        assertThat(typed.err().lines().findFirst().orElse("")).contains(longest);
+        assertThat(result.code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(result.err().lines().findFirst().orElse("")).contains(max);
     }
 
     /** As produced by an unset variable. A script must not mistake this for an empty queue. */
@@ -338,16 +342,16 @@ class CommandsTest {
         "members remove, is empty",
         "list, empty argument"
     })
-    void anEmptyWordIsAWrongCommandLine(String command, String help) {
-        Typed typed = queue((command + " ").split(" ", -1));
+    void emptyArgumentIsUsageError(String command, String help) {
+        CommandRun result = queue((command + " ").split(" ", -1));
 
-        assertThat(typed.code()).isEqualTo(CommandFailure.USAGE);
-        assertThat(typed.err().lines().findFirst().orElse("")).contains(help);
+        assertThat(result.code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(result.err().lines().findFirst().orElse("")).contains(help);
     }
 
     @Test
-    void aWordWithAnAtSignIsNoFileOfArguments(@TempDir Path folder) throws IOException {
-        String word = "@" + Files.writeString(folder.resolve("body.json"), "other");
+    void atSignIsNotExpandedAsArgumentFile(@TempDir Path directory) throws IOException {
+        String word = "@" + Files.writeString(directory.resolve("body.json"), "other");
 
         queue("send", "at", word);
         queue("send", "at", "@@all");
@@ -356,7 +360,7 @@ class CommandsTest {
     }
 
     @Test
-    void charactersThatATerminalObeysAreOnlyShown() {
+    void controlCharactersAreEscaped() {
         queue("send", "odd", "a\u001b[2Jb\nc");
 
         assertThat(queue("peek", "odd", "--json=false").out())
@@ -366,8 +370,8 @@ class CommandsTest {
 
     /** A failure would go unnoticed, and the classes loaded after it would not be archived. */
     @Test
-    void theRehearsalRunsEachCommandToItsEnd() {
-        assertThat(queue("rehearse")).isEqualTo(new Typed(0, "", ""));
+    void trainingRunCompletesEveryCommand() {
+        assertThat(queue("rehearse")).isEqualTo(new CommandRun(0, "", ""));
     }
 
     @Test

@@ -15,22 +15,22 @@ class ContextCommandTest {
     @TempDir
     Path home;
 
-    private Typed queue(String line, String... variables) {
+    private CommandRun queue(String line, String... variables) {
         var environment = new HashMap<>(Map.of("XDG_CONFIG_HOME", home.toString()));
         for (int i = 0; i < variables.length; i += 2) {
             environment.put(variables[i], variables[i + 1]);
         }
-        return Typed.queue(environment, line.split(" "));
+        return CommandRun.queue(environment, line.split(" "));
     }
 
     @Test
-    void theFirstIsSelectedAndOnlyItsOwnerCanReadIt() throws Exception {
-        assertThat(queue("context").code()).isEqualTo(CommandFailure.NOTHING);
+    void firstContextIsSelectedAndOwnerOnly() throws Exception {
+        assertThat(queue("context").code()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(queue("context save shop --server=host1:3000,host2:3000", "RAFTQUEUE_TOKEN", "rq_secret"))
-                .isEqualTo(new Typed(0, "", ""));
+                .isEqualTo(new CommandRun(0, "", ""));
         assertThat(queue("context save test --server=localhost:3000").code()).isZero();
 
-        Typed all = queue("context --json=false");
+        CommandRun all = queue("context --json=false");
         assertThat(all.lines())
                 .containsExactly(
                         "  NAME  SERVER                 CA  TOKEN",
@@ -51,10 +51,10 @@ class ContextCommandTest {
     }
 
     @Test
-    void refusesWhatCannotBeReached() {
+    void rejectsInvalidAddressOrName() {
         assertThat(queue("context save shop --server=host1").err())
                 .startsWith("address --server=host1 is malformed: it has no port");
         assertThat(queue("context save a/b --server=host1:3000").code()).isEqualTo(CommandFailure.USAGE);
-        assertThat(queue("context").code()).isEqualTo(CommandFailure.NOTHING);
+        assertThat(queue("context").code()).isEqualTo(CommandFailure.NOT_FOUND);
     }
 }

@@ -6,15 +6,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** An operator imports, purges, and imports again. */
-class ImportAgainTest extends BehindProxy {
+class ImportAgainTest extends ProxiedNodeFixture {
     @Test
-    void whatIsCountedAsStoredIsInTheQueue() {
+    void storedCountMatchesQueue() {
         var export =
                 List.of("{\"queue\":\"" + name + "\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"A-1\",\"payload\":7}");
-        piped(export, "import");
+        runWithStdin(export, "import");
         queue.purge();
 
-        Typed again = piped(export, "import", "--again");
+        CommandRun again = runWithStdin(export, "import", "--again");
 
         assertThat(again.out()).as(again.toString()).contains("\"stored\":" + stored().size() + ",");
     }

@@ -47,16 +47,16 @@ class ImportCommandTest {
         node.close();
     }
 
-    private static Typed imported(String lines, String... options) {
+    private static CommandRun imported(String lines, String... options) {
         String[] arguments = new String[options.length + 1];
         arguments[0] = "import";
         System.arraycopy(options, 0, arguments, 1, options.length);
-        InputStream before = System.in;
+        InputStream originalStdin = System.in;
         System.setIn(new ByteArrayInputStream(lines.getBytes(StandardCharsets.UTF_8)));
         try {
-            return Typed.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
+            return CommandRun.queue(Map.of(ServerOptions.SERVER, http.address(), "HOME", "/nonexistent"), arguments);
         } finally {
-            System.setIn(before);
+            System.setIn(originalStdin);
         }
     }
 
@@ -79,7 +79,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void allThatWasExportedIsThereOnceHoweverOftenItIsImported() throws Exception {
+    void importOfExportIsIdempotent() throws Exception {
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start();
                 RaftQueue<String> orders = old.queue("orders", String.class)) {
             orders.send("bad");
@@ -92,7 +92,7 @@ class ImportCommandTest {
             }
             orders.send("last");
         }
-        Typed first = imported(exported());
+        CommandRun first = imported(exported());
         assertThat(first.err()).isEmpty();
         assertThat(first.out()).contains("\"stored\":1505,\"known\":0,\"dead\":1,\"refused\":0");
         assertThat(imported(exported()).out()).contains("\"refused\":0");
@@ -108,7 +108,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void plainLinesAreStoredOnceAndWhatIsNoJsonIsNamed() {
+    void plainLinesAreStoredOnceAndInvalidJsonIsReported() {
         String lines = IntStream.range(0, 2_500)
                 .mapToObj(i -> "{\"n\":" + i + ", \"x\": 1.50 }\n")
                 .collect(Collectors.joining());
@@ -117,35 +117,36 @@ class ImportCommandTest {
         assertThat(size("plain")).isEqualTo(2_500);
         assertThat(imported(lines, "--to=plain", "--again").out()).contains("\"stored\":2500,\"known\":0");
 
-        Typed broken = imported("{\"n\":1}\nhello\n\n[1,\n42\n", "--to=broken");
+        CommandRun broken = imported("{\"n\":1}\nhello\n\n[1,\n42\n", "--to=broken");
         assertThat(broken.code()).isEqualTo(1);
         assertThat(broken.out()).contains("\"stored\":2,", "\"refused\":2");
         assertThat(broken.err().lines()).hasSize(2);
         assertThat(broken.err()).contains("line 2 was not imported: it is not valid JSON", "line 4 was not imported");
 
-        Typed nowhere = imported("{\"n\":1}\n");
+        CommandRun nowhere = imported("{\"n\":1}\n");
         assertThat(nowhere.code()).isEqualTo(2);
         assertThat(nowhere.err()).contains("line 1 names no queue: specify one with --to=QUEUE");
     }
 
     @Test
-    void oneMessageThatIsRefusedDoesNotHoldUpTheOthers() {
+    void rejectedMessageDoesNotBlockOthers() {
         String lines = IntStream.range(0, 100)
                 .mapToObj(i -> "{\"queue\":\"held\",\"state\":\"ready\",\"id\":\"" + i + "\",\"payloadBase64\":\""
                         + (i == 50 ? "?" : "aGk=") + "\",\"headers\":{\"n\":\"" + i + "\"}}\n")
                 .collect(Collectors.joining());
-        Typed typed = imported(lines);
-        assertThat(typed.out()).contains("\"stored\":99,", "\"refused\":1");
-        assertThat(typed.err()).contains("line 51 was not imported: ", "payloadBase64");
+        CommandRun result = imported(lines);
+        assertThat(result.out()).contains("\"stored\":99,", "\"refused\":1");
+        assertThat(result.err()).contains("line 51 was not imported: ", "payloadBase64");
     }
 
     @Test
-    void anExportOfAQueueThatIsNotThereSaysSo() {
+    void exportReportsMissingQueue() {
         try (RaftNode old = RaftNode.builder().directory(directory).standalone().start();
                 RaftQueue<String> orders = old.queue("orders", String.class)) {
             orders.send("hello");
         }
-        Typed export = Typed.queue(Map.of("HOME", "/nonexistent"), "export", directory.toString(), "--queue=ordres");
+        CommandRun export =
+                CommandRun.queue(Map.of("HOME", "/nonexistent"), "export", directory.toString(), "--queue=ordres");
         assertThat(export.code()).isEqualTo(3);
         assertThat(export.err())
                 .contains("there is no queue ordres in ", ": it has orders")
@@ -157,7 +158,7 @@ class ImportCommandTest {
     }
 
     @Test
-    void equalMessagesBesideOneThatIsRefusedAreAllStored() {
+    void identicalMessagesInSplitBatchAreAllStored() {
         String lines = IntStream.range(0, 40)
                 .mapToObj(i -> line("ticks", i, i == 7 ? "\"payloadBase64\":\"?\"" : "\"payload\":\"tick\""))
                 .collect(Collectors.joining());
@@ -168,14 +169,14 @@ class ImportCommandTest {
     }
 
     @Test
-    void aKeyThatCameAgainAfterItsWindowLosesNoMessage() {
+    void keyReusedAfterDeduplicationWindowLosesNoMessage() {
         String lines = IntStream.range(0, 5)
                 .mapToObj(day -> line("reports", day, "\"key\":\"nightly\",\"payload\":\"day " + day + "\""))
                 .collect(Collectors.joining());
         for (int again = 0; again < 2; again++) {
-            Typed typed = imported(lines);
-            assertThat(typed.err()).isEmpty();
-            assertThat(typed.code()).isZero();
+            CommandRun result = imported(lines);
+            assertThat(result.err()).isEmpty();
+            assertThat(result.code()).isZero();
             assertThat(node.queue("reports", String.class).browse(9))
                     .extracting(Message::payload)
                     .containsExactly("day 0", "day 1", "day 2", "day 3", "day 4");

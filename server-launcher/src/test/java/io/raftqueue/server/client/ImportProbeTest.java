@@ -5,23 +5,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /** Only a response from the state machine proves that a batch has not been imported. */
-class ImportProbeTest extends BehindProxy {
+class ImportProbeTest extends ProxiedNodeFixture {
     @Test
-    void aQuestionThatWasCutIsNoNo() {
-        piped(numbers(40), "import", "--to=" + name);
-        proxy(with("import-"), BehindProxy::cuts);
+    void truncatedProbeIsInconclusive() {
+        runWithStdin(numbers(40), "import", "--to=" + name);
+        injectFaults(containing("import-"), ProxiedNodeFixture::truncateRequest);
 
-        Typed repeated = piped(numbers(40), "import", "--to=" + name);
+        CommandRun repeated = runWithStdin(numbers(40), "import", "--to=" + name);
 
         assertThat(stored().size()).as(repeated.toString()).isEqualTo(40);
     }
 
     @Test
-    void anAnswerWithoutItsBodyIsNoNo() {
-        piped(numbers(40), "import", "--to=" + name);
-        proxy(with("import-"), request -> page(status(pass(request)), ""));
+    void responseWithoutBodyIsInconclusive() {
+        runWithStdin(numbers(40), "import", "--to=" + name);
+        injectFaults(containing("import-"), request -> proxyResponse(status(forward(request)), ""));
 
-        Typed repeated = piped(numbers(40), "import", "--to=" + name);
+        CommandRun repeated = runWithStdin(numbers(40), "import", "--to=" + name);
 
         assertThat(stored().size()).as(repeated.toString()).isEqualTo(40);
     }

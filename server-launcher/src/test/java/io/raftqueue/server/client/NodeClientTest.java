@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class NodeClientTest {
     @Test
-    void aBodyThatNeverEndsIsNotAwaitedForEver() throws Exception {
+    void stalledBodyTimesOut() throws Exception {
         try (var server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             var stalling = new Thread(() -> {
                 try (Socket client = server.accept()) {

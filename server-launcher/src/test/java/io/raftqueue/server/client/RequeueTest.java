@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A worker keeps running while more than 1,000 dead letters are requeued. */
-class RequeueTest extends BehindProxy {
+class RequeueTest extends ProxiedNodeFixture {
     private void rejectReady() throws InterruptedException {
         while (queue.size() > 0) {
             reject(500);
@@ -25,16 +25,16 @@ class RequeueTest extends BehindProxy {
 
     /** After an outage, a few of the many dead letters are poison messages. */
     @Test
-    void eachThatWasDeadAtTheStartIsRequeued() throws InterruptedException {
+    void allInitialDeadLettersAreRequeued() throws InterruptedException {
         queue.sendAll(numbers(1_100));
         rejectReady();
-        proxy(with(":requeue"), request -> {
-            String answer = pass(request);
+        injectFaults(containing(":requeue"), request -> {
+            String response = forward(request);
             reject(10);
-            return answer;
+            return response;
         });
 
-        Typed requeued = typed("requeue", name);
+        CommandRun requeued = run("requeue", name);
 
         assertThat(stored().contains("1001099"))
                 .as("the newest is ready after %s", requeued)
@@ -43,28 +43,28 @@ class RequeueTest extends BehindProxy {
 
     /** Without a bound, a worker that always fails this fast would keep the command running forever. */
     @Test
-    void itEndsAndSaysSoIfAllFailAgainAtOnce() throws InterruptedException {
+    void stopsWithErrorIfAllFailAgainImmediately() throws InterruptedException {
         queue.sendAll(numbers(1_001));
         rejectReady();
-        Trouble allFail = request -> {
-            String answer = pass(request);
+        Fault allFail = request -> {
+            String response = forward(request);
             rejectReady();
-            return answer;
+            return response;
         };
-        proxy(with(":requeue"), allFail, allFail, allFail, allFail);
+        injectFaults(containing(":requeue"), allFail, allFail, allFail, allFail);
 
-        Typed requeued = typed("requeue", name);
+        CommandRun requeued = run("requeue", name);
 
         assertThat(requeued.code()).isEqualTo(1);
         assertThat(requeued.err()).startsWith("4000 messages were requeued, but they fail again immediately");
     }
 
     @Test
-    void itSaysHowFarItCame() throws InterruptedException {
+    void reportsProgressOnFailure() throws InterruptedException {
         queue.sendAll(numbers(1_001));
         rejectReady();
-        proxy(with(":requeue"), BehindProxy::pass, request -> page(404, "gone"));
-        Typed requeued = typed("requeue", name);
+        injectFaults(containing(":requeue"), ProxiedNodeFixture::forward, request -> proxyResponse(404, "gone"));
+        CommandRun requeued = run("requeue", name);
         assertThat(requeued.code()).isEqualTo(1);
         assertThat(requeued.err()).startsWith("1000 messages were requeued");
     }

@@ -6,17 +6,17 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import org.junit.jupiter.api.Test;
 
 /** Tests how lines are grouped into batches. */
-class SendLinesTest extends BehindProxy {
+class SendLinesTest extends ProxiedNodeFixture {
     @Test
-    void headersCountForItsSize() {
-        proxy(with(":batch"), request -> page(404, ""));
-        Typed sent = piped(numbers(1_000), "send", name, "--header=h=" + "x".repeat(20_000));
+    void headersCountTowardsBatchSize() {
+        injectFaults(containing(":batch"), request -> proxyResponse(404, ""));
+        CommandRun sent = runWithStdin(numbers(1_000), "send", name, "--header=h=" + "x".repeat(20_000));
         assertThat(sent.err()).startsWith("lines 1 to 419 were not sent");
     }
 
     @Test
-    void aNegativeSkipIsAWrongCommandLine() {
-        assertThat(piped(numbers(1), "send", name, "--skip=-3").code()).isEqualTo(CommandFailure.USAGE);
+    void negativeSkipIsUsageError() {
+        assertThat(runWithStdin(numbers(1), "send", name, "--skip=-3").code()).isEqualTo(CommandFailure.USAGE);
         assertThat(stored()).isEmpty();
     }
 }

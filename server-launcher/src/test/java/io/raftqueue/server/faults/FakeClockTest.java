@@ -28,25 +28,25 @@ class FakeClockTest {
                 System.getProperty("java.class.path"),
                 FakeClockTest.class.getName());
         builder.environment().putAll(clock.environment());
-        Process asked = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        try (var answers = new BufferedReader(new InputStreamReader(asked.getInputStream(), StandardCharsets.UTF_8))) {
-            assertThat(hoursOff(asked, answers)).isEqualTo("0 0");
+        Process child = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        try (var output = new BufferedReader(new InputStreamReader(child.getInputStream(), StandardCharsets.UTF_8))) {
+            assertThat(hoursOff(child, output)).isEqualTo("0 0");
             clock.jump(Duration.ofHours(-3));
-            assertThat(hoursOff(asked, answers)).isEqualTo("-3 0");
+            assertThat(hoursOff(child, output)).isEqualTo("-3 0");
             clock.jump(Duration.ofHours(5));
-            assertThat(hoursOff(asked, answers)).isEqualTo("5 0");
+            assertThat(hoursOff(child, output)).isEqualTo("5 0");
             clock.jump(Duration.ZERO);
-            assertThat(hoursOff(asked, answers)).isEqualTo("0 0");
+            assertThat(hoursOff(child, output)).isEqualTo("0 0");
         } finally {
-            asked.destroyForcibly().waitFor();
+            child.destroyForcibly().waitFor();
         }
     }
 
     /** Returns the offsets in hours of the child's wall clock and monotonic clock from ours. */
-    private static String hoursOff(Process asked, BufferedReader answers) throws IOException {
-        asked.getOutputStream().write('\n');
-        asked.getOutputStream().flush();
-        String[] clocks = answers.readLine().split(" ", -1);
+    private static String hoursOff(Process child, BufferedReader output) throws IOException {
+        child.getOutputStream().write('\n');
+        child.getOutputStream().flush();
+        String[] clocks = output.readLine().split(" ", -1);
         double wall = (Long.parseLong(clocks[0]) - System.currentTimeMillis()) / 3_600_000.0;
         double monotonic = (Long.parseLong(clocks[1]) - System.nanoTime()) / 3_600e9;
         return Math.round(wall) + " " + Math.round(monotonic);

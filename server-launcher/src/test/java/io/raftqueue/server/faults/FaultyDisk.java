@@ -35,7 +35,7 @@ public final class FaultyDisk {
         FAILED_WRITES,
         FAILED_NAMES,
         SHORTENED_WRITES,
-        REFUSED_GROWTH
+        REJECTED_GROWTH
     }
 
     private static final int EIO = 5;
@@ -116,9 +116,9 @@ public final class FaultyDisk {
     /** Runs the command and returns its output if it failed, otherwise an empty string. */
     private static String run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
-            return process.waitFor() == 0 ? "" : command[0] + " failed: " + said;
+            return process.waitFor() == 0 ? "" : command[0] + " failed: " + output;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted in " + command[0], e);
@@ -185,8 +185,8 @@ public final class FaultyDisk {
     }
 
     /** Returns the total number of calls affected by this kind of fault. */
-    public int count(Count what) {
-        return get(COUNTS + 4 * what.ordinal());
+    public int count(Count counter) {
+        return get(COUNTS + 4 * counter.ordinal());
     }
 
     /** Returns the total number of processes that have used this disk. */
@@ -206,11 +206,11 @@ public final class FaultyDisk {
     @Override
     public String toString() {
         var text = new StringBuilder(directory.toString());
-        for (Count what : Count.values()) {
+        for (Count counter : Count.values()) {
             text.append(' ')
-                    .append(what.name().toLowerCase(Locale.ROOT))
+                    .append(counter.name().toLowerCase(Locale.ROOT))
                     .append('=')
-                    .append(count(what));
+                    .append(count(counter));
         }
         return text.toString();
     }

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FaultyDiskTest {
     private FaultyDisk disk;
     private Process writer;
-    private PrintStream orders;
-    private BufferedReader answers;
+    private PrintStream commands;
+    private BufferedReader output;
 
     @TempDir
     Path scratch;
@@ -47,101 +47,99 @@ class FaultyDiskTest {
                 .redirectErrorStream(true);
         builder.environment().putAll(disk.environment());
         writer = builder.start();
-        orders = new PrintStream(writer.getOutputStream(), true, StandardCharsets.US_ASCII);
-        answers = new BufferedReader(new InputStreamReader(writer.getInputStream(), StandardCharsets.US_ASCII));
+        commands = new PrintStream(writer.getOutputStream(), true, StandardCharsets.US_ASCII);
+        output = new BufferedReader(new InputStreamReader(writer.getInputStream(), StandardCharsets.US_ASCII));
     }
 
     @AfterEach
-    void endWriter() throws InterruptedException {
+    void killWriter() throws InterruptedException {
         if (writer != null) {
             writer.destroyForcibly().waitFor();
         }
     }
 
-    private String answer(String order) throws IOException {
-        orders.println(order);
-        return answers.readLine();
+    private String send(String command) throws IOException {
+        commands.println(command);
+        return output.readLine();
     }
 
     @Test
-    void aHealthyDiskDoesWhatItIsTold() throws IOException {
-        assertThat(answer("write faulty/a 100")).isEqualTo("wrote 100");
-        assertThat(answer("force faulty/a")).isEqualTo("done");
-        assertThat(answer("rename faulty/a faulty/b")).isEqualTo("done");
+    void healthyDiskExecutesOperations() throws IOException {
+        assertThat(send("write faulty/a 100")).isEqualTo("wrote 100");
+        assertThat(send("force faulty/a")).isEqualTo("done");
+        assertThat(send("rename faulty/a faulty/b")).isEqualTo("done");
         assertThat(Files.size(scratch.resolve("faulty/b"))).isEqualTo(100);
         assertThat(disk.processes()).isEqualTo(1);
     }
 
     @Test
     void fsyncIsSlow() throws IOException {
-        answer("write faulty/a 100");
+        send("write faulty/a 100");
         disk.slowFsync(Duration.ofMillis(200));
         long before = System.nanoTime();
-        assertThat(answer("force faulty/a")).isEqualTo("done");
-        assertThat(answer("force faulty")).as("the directory").isEqualTo("done");
+        assertThat(send("force faulty/a")).isEqualTo("done");
+        assertThat(send("force faulty")).as("the directory").isEqualTo("done");
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(400));
-        answer("force faulty-not");
+        send("force faulty-not");
         assertThat(disk.count(Count.SLOWED_FSYNCS)).isEqualTo(2);
     }
 
     @Test
     void fsyncFails() throws IOException {
-        answer("write faulty/a 100");
+        send("write faulty/a 100");
         disk.failFsync();
-        assertThat(answer("force faulty/a")).isEqualTo("failed: Input/output error");
-        assertThat(answer("write faulty-not/a 100")).isEqualTo("wrote 100");
-        assertThat(answer("force faulty-not/a")).isEqualTo("done");
+        assertThat(send("force faulty/a")).isEqualTo("failed: Input/output error");
+        assertThat(send("write faulty-not/a 100")).isEqualTo("wrote 100");
+        assertThat(send("force faulty-not/a")).isEqualTo("done");
         disk.heal();
-        assertThat(answer("force faulty/a")).isEqualTo("done");
+        assertThat(send("force faulty/a")).isEqualTo("done");
         assertThat(disk.count(Count.FAILED_FSYNCS)).isEqualTo(1);
     }
 
     @Test
     void writesFail() throws IOException {
         disk.failWrites();
-        assertThat(answer("write faulty/a 100")).isEqualTo("failed: Input/output error");
-        assertThat(answer("append faulty/a 100")).isEqualTo("failed: Input/output error");
-        assertThat(answer("write faulty-not/a 100")).isEqualTo("wrote 100");
+        assertThat(send("write faulty/a 100")).isEqualTo("failed: Input/output error");
+        assertThat(send("append faulty/a 100")).isEqualTo("failed: Input/output error");
+        assertThat(send("write faulty-not/a 100")).isEqualTo("wrote 100");
         disk.heal();
-        assertThat(answer("write faulty/a 100")).isEqualTo("wrote 100");
+        assertThat(send("write faulty/a 100")).isEqualTo("wrote 100");
         assertThat(disk.count(Count.FAILED_WRITES)).isEqualTo(2);
     }
 
     @Test
     void writesAreShort() throws IOException {
         disk.shortWrites();
-        assertThat(answer("write faulty/a 100")).isEqualTo("wrote 50");
-        assertThat(answer("append faulty/a 100")).isEqualTo("wrote 50");
-        assertThat(answer("gather faulty/a 100")).isEqualTo("wrote 100");
+        assertThat(send("write faulty/a 100")).isEqualTo("wrote 50");
+        assertThat(send("append faulty/a 100")).isEqualTo("wrote 50");
+        assertThat(send("gather faulty/a 100")).isEqualTo("wrote 100");
         assertThat(Files.size(scratch.resolve("faulty/a"))).isEqualTo(200);
-        assertThat(answer("write faulty-not/a 100")).isEqualTo("wrote 100");
+        assertThat(send("write faulty-not/a 100")).isEqualTo("wrote 100");
         assertThat(disk.count(Count.SHORTENED_WRITES)).isEqualTo(3);
     }
 
     @Test
     void thereIsNoSpace() throws IOException {
-        answer("write faulty/a 100");
+        send("write faulty/a 100");
         disk.noSpace();
-        assertThat(answer("write faulty/a 100"))
-                .as("overwriting existing bytes")
-                .isEqualTo("wrote 100");
-        assertThat(answer("write faulty/a 101")).isEqualTo("failed: No space left on device");
-        assertThat(answer("append faulty/a 1")).isEqualTo("failed: No space left on device");
-        assertThat(answer("write faulty/b 1")).isEqualTo("failed: faulty/b: No space left on device");
-        assertThat(answer("rename faulty/a faulty/b")).isEqualTo("done");
+        assertThat(send("write faulty/a 100")).as("overwriting existing bytes").isEqualTo("wrote 100");
+        assertThat(send("write faulty/a 101")).isEqualTo("failed: No space left on device");
+        assertThat(send("append faulty/a 1")).isEqualTo("failed: No space left on device");
+        assertThat(send("write faulty/b 1")).isEqualTo("failed: faulty/b: No space left on device");
+        assertThat(send("rename faulty/a faulty/b")).isEqualTo("done");
         disk.heal();
-        assertThat(answer("write faulty/b 101")).isEqualTo("wrote 101");
-        assertThat(disk.count(Count.REFUSED_GROWTH)).isEqualTo(3);
+        assertThat(send("write faulty/b 101")).isEqualTo("wrote 101");
+        assertThat(disk.count(Count.REJECTED_GROWTH)).isEqualTo(3);
     }
 
     @Test
-    void namesFail() throws IOException {
-        answer("write faulty/a 100");
+    void createAndRenameFail() throws IOException {
+        send("write faulty/a 100");
         disk.failNames();
-        assertThat(answer("write faulty/b 1")).isEqualTo("failed: faulty/b: Input/output error");
-        assertThat(answer("rename faulty/a faulty/b")).startsWith("failed: ").endsWith("Input/output error");
-        assertThat(answer("write faulty/a 100")).isEqualTo("wrote 100");
-        assertThat(answer("rename faulty-not faulty-either")).isEqualTo("done");
+        assertThat(send("write faulty/b 1")).isEqualTo("failed: faulty/b: Input/output error");
+        assertThat(send("rename faulty/a faulty/b")).startsWith("failed: ").endsWith("Input/output error");
+        assertThat(send("write faulty/a 100")).isEqualTo("wrote 100");
+        assertThat(send("rename faulty-not faulty-either")).isEqualTo("done");
         assertThat(disk.count(Count.FAILED_NAMES)).isEqualTo(2);
     }
 
@@ -150,18 +148,18 @@ class FaultyDiskTest {
         private Writer() {}
 
         public static void main(String[] args) throws IOException {
-            var orders = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
-            for (String order = orders.readLine(); order != null; order = orders.readLine()) {
-                String[] words = order.split(" ");
+            var commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
+            for (String command = commands.readLine(); command != null; command = commands.readLine()) {
+                String[] words = command.split(" ");
                 try {
-                    System.out.println(obey(words[0], Path.of(words[1]), words));
+                    System.out.println(execute(words[0], Path.of(words[1]), words));
                 } catch (IOException e) {
                     System.out.println("failed: " + e.getMessage());
                 }
             }
         }
 
-        private static String obey(String verb, Path path, String[] words) throws IOException {
+        private static String execute(String verb, Path path, String[] words) throws IOException {
             switch (verb) {
                 case "write" -> {
                     try (FileChannel file =

@@ -105,9 +105,9 @@ public final class LoopDisk implements Closeable {
     public void fillUpTo(long free) throws IOException {
         Path ballast = mountPoint.resolve(BALLAST);
         long size = Files.exists(ballast) ? Files.size(ballast) : 0;
-        long tooMuch = usableBytes() - free;
-        if (tooMuch > MARGIN) {
-            long bytes = tooMuch - (free == 0 ? MARGIN : 0); // leaves blocks for the file's own extent map
+        long excess = usableBytes() - free;
+        if (excess > MARGIN) {
+            long bytes = excess - (free == 0 ? MARGIN : 0); // leaves blocks for the file's own extent map
             run("fallocate", "-o", Long.toString(size), "-l", Long.toString(bytes), ballast.toString());
         }
         if (free == 0) {
@@ -189,12 +189,12 @@ public final class LoopDisk implements Closeable {
     /** Runs the command and returns its output. */
     private static String run(String... command) throws IOException {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (process.waitFor() != 0) {
-                throw new IOException(String.join(" ", command) + ": " + said.strip());
+                throw new IOException(String.join(" ", command) + ": " + output.strip());
             }
-            return said;
+            return output;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted in " + command[0], e);

@@ -15,7 +15,7 @@ final class Namespaces {
     private static final AtomicInteger LABS = new AtomicInteger();
 
     /** A MAC address that no link has, so packets sent to it are dropped. */
-    private static final String NOBODY = "02:00:00:00:00:ff";
+    private static final String BLACKHOLE_MAC = "02:00:00:00:00:ff";
 
     private final String name = PREFIX + ProcessHandle.current().pid() + "-" + LABS.incrementAndGet();
     private final int nodes;
@@ -27,7 +27,7 @@ final class Namespaces {
     /**
      * @throws IOException if this machine or user cannot create namespaces; nothing is left behind in that case
      */
-    static Namespaces make(int nodes) throws IOException {
+    static Namespaces create(int nodes) throws IOException {
         var namespaces = new Namespaces(nodes);
         try {
             removeLeftOver();
@@ -36,8 +36,8 @@ final class Namespaces {
         } catch (IOException e) {
             try {
                 namespaces.remove();
-            } catch (IOException again) {
-                e.addSuppressed(again);
+            } catch (IOException suppressed) {
+                e.addSuppressed(suppressed);
             }
             throw e;
         }
@@ -99,7 +99,7 @@ final class Namespaces {
     void cut(int from, List<Integer> to) throws IOException {
         var batch = new StringBuilder();
         for (int node : to) {
-            batch.append("neigh replace %s lladdr %s dev eth0 nud permanent\n".formatted(host(node), NOBODY));
+            batch.append("neigh replace %s lladdr %s dev eth0 nud permanent\n".formatted(host(node), BLACKHOLE_MAC));
         }
         in(of(from), batch.toString());
     }

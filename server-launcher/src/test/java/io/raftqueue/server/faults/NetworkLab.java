@@ -33,7 +33,7 @@ public final class NetworkLab implements AutoCloseable {
     private final List<String> raft = new ArrayList<>();
     private final List<String> http = new ArrayList<>();
     private final Thread onExit = new Thread(this::removeNamespaces, "network-lab-exit");
-    private Optional<Doors> doors = Optional.empty();
+    private Optional<PortForwarder> forwarder = Optional.empty();
 
     private NetworkLab(int nodes, Optional<Namespaces> namespaces, String description) {
         this.nodes = nodes;
@@ -56,7 +56,7 @@ public final class NetworkLab implements AutoCloseable {
         try {
             return new NetworkLab(
                     nodes,
-                    Optional.of(Namespaces.make(nodes)),
+                    Optional.of(Namespaces.create(nodes)),
                     "network: " + nodes + " namespaces and a bridge, partitions are possible");
         } catch (IOException e) {
             return loopback(nodes, e.getMessage());
@@ -64,8 +64,8 @@ public final class NetworkLab implements AutoCloseable {
     }
 
     /** Opens a network on the loopback interface. */
-    public static NetworkLab loopback(int nodes, String why) {
-        return new NetworkLab(nodes, Optional.empty(), "network: loopback, NO partitions (" + why + ")");
+    public static NetworkLab loopback(int nodes, String reason) {
+        return new NetworkLab(nodes, Optional.empty(), "network: loopback, NO partitions (" + reason + ")");
     }
 
     /** Whether nodes can be partitioned from each other. */
@@ -110,15 +110,15 @@ public final class NetworkLab implements AutoCloseable {
      * Returns the HTTP address at which this JVM reaches a node, even during a partition. With namespaces this is a
      * loopback port forwarded by a helper process, which suits tests but not benchmarks.
      */
-    public synchronized String door(int node) {
+    public synchronized String localHttpAddress(int node) {
         if (namespaces.isEmpty()) {
             return httpAddress(node);
         }
         try {
-            if (doors.isEmpty()) {
-                doors = Optional.of(Doors.open(hubPrefix()));
+            if (forwarder.isEmpty()) {
+                forwarder = Optional.of(PortForwarder.open(hubPrefix()));
             }
-            return "localhost:" + doors.get().to(namespaces.get().host(node), HTTP_PORT);
+            return "localhost:" + forwarder.get().localPortFor(namespaces.get().host(node), HTTP_PORT);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -146,12 +146,12 @@ public final class NetworkLab implements AutoCloseable {
     }
 
     /** Drops this node's outgoing packets to the other nodes. */
-    public void mute(int node) {
+    public void dropOutgoing(int node) {
         apply(n -> n.cut(node, n.others(node)));
     }
 
     /** Drops this node's incoming packets from the other nodes. */
-    public void deafen(int node) {
+    public void dropIncoming(int node) {
         apply(n -> {
             for (int other : n.others(node)) {
                 n.cut(other, List.of(node));
@@ -215,7 +215,7 @@ public final class NetworkLab implements AutoCloseable {
 
     @Override
     public void close() {
-        doors.ifPresent(Doors::close);
+        forwarder.ifPresent(PortForwarder::close);
         removeNamespaces();
         Runtime.getRuntime().removeShutdownHook(onExit);
     }

@@ -31,9 +31,9 @@ class NetworkLabIT {
 
     private void start(NetworkLab lab) {
         for (int i = 0; i < lab.nodes(); i++) {
-            String begin = i == 0 ? "-leader" : "-paddr=" + lab.httpAddress(0);
+            String startFlag = i == 0 ? "-leader" : "-paddr=" + lab.httpAddress(0);
             nodes.add(NodeProcess.start(
-                    directory, "-id=n%d -dir=n%d %s %s".formatted(i, i, begin, lab.flags(i)), Launch.in(lab, i)));
+                    directory, "-id=n%d -dir=n%d %s %s".formatted(i, i, startFlag, lab.flags(i)), Launch.in(lab, i)));
         }
         for (int i = 0; i < lab.nodes(); i++) {
             awaitLeaderAt(i);
@@ -42,17 +42,17 @@ class NetworkLabIT {
 
     private void awaitLeaderAt(int node) {
         await("node " + node + " knows a leader among three")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> !nodes.get(node).stat("leader").isEmpty()
                         && nodes.get(node).stat("num_peers").equals("2"));
     }
 
     private int leader() throws InterruptedException {
-        await("a leader").atMost(NodeProcess.SOON).until(() -> leaderNow() >= 0);
-        return leaderNow();
+        await("a leader").atMost(NodeProcess.TIMEOUT).until(() -> currentLeader() >= 0);
+        return currentLeader();
     }
 
-    private int leaderNow() throws InterruptedException {
+    private int currentLeader() throws InterruptedException {
         for (int i = 0; i < nodes.size(); i++) {
             if (nodes.get(i).stat("state").equals("Leader")) {
                 return i;
@@ -70,9 +70,9 @@ class NetworkLabIT {
 
             lab.isolate(old);
             await("the old leader steps down, another leads")
-                    .atMost(NodeProcess.SOON)
+                    .atMost(NodeProcess.TIMEOUT)
                     .until(() -> {
-                        int now = leaderNow();
+                        int now = currentLeader();
                         return now >= 0
                                 && now != old
                                 && !nodes.get(old).stat("state").equals("Leader");
@@ -85,7 +85,7 @@ class NetworkLabIT {
     }
 
     @Test
-    void aCutHasOneDirectionAndEndsWithTheHealing() throws Exception {
+    void cutIsOneWayAndEndsOnHeal() throws Exception {
         try (var lab = NetworkLab.open(3)) {
             Prerequisites.require(lab.canCut(), lab.describe());
             assertThat(arrives(lab, 0, 1)).isTrue();
@@ -134,12 +134,12 @@ class NetworkLabIT {
 
         assertThat(Command.run(List.of("ip", "netns"))).doesNotContain(name);
         await("its processes exit")
-                .atMost(NodeProcess.SOON)
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream().noneMatch(NodeProcess::isAlive));
     }
 
     @Test
-    void onLoopbackNothingCanBeCutAndItSaysSo() {
+    void loopbackReportsThatPartitionsAreImpossible() {
         try (var lab = NetworkLab.loopback(3, "as asked")) {
             assertThat(lab.describe()).contains("NO partitions (as asked)");
             assertThatThrownBy(() -> lab.isolate(0)).isInstanceOf(IllegalStateException.class);

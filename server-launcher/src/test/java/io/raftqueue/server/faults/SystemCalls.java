@@ -19,9 +19,9 @@ public final class SystemCalls implements Closeable {
             "trace=write,writev,pwrite64,sendto,sendmsg,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat";
 
     /** The number of bytes captured of each write. */
-    private static final int SEEN_BYTES = 20_000;
+    private static final int CAPTURED_BYTES = 20_000;
 
-    private static final Pattern WHOLE = Pattern.compile("(\\d+) +(\\w+)\\((.*)\\) += (-?\\d+).*");
+    private static final Pattern COMPLETE = Pattern.compile("(\\d+) +(\\w+)\\((.*)\\) += (-?\\d+).*");
     private static final Pattern UNFINISHED = Pattern.compile("(\\d+) +(\\w+)\\((.*) <unfinished \\.\\.\\.>");
     private static final Pattern RESUMED = Pattern.compile("(\\d+) +<\\.\\.\\. (\\w+) resumed>(.*)\\) += (-?\\d+).*");
     private static final Pattern FILE = Pattern.compile("^[^<\"]*<([^>]*)>");
@@ -34,7 +34,7 @@ public final class SystemCalls implements Closeable {
      * @param file the file or socket of its first argument; empty if there is none
      * @param texts the written data or path names, one byte per char
      */
-    public record Call(String name, String file, List<String> texts, int began, int ended, long result) {
+    public record Call(String name, String file, List<String> texts, int startLine, int endLine, long result) {
         public boolean isOn(String fileName) {
             return file.substring(file.lastIndexOf('/') + 1).matches(fileName);
         }
@@ -55,7 +55,7 @@ public final class SystemCalls implements Closeable {
         @Override
         public String toString() {
             return "%s(%s%s) = %d in lines %d to %d"
-                    .formatted(name, file, isSocket() ? "" : names(), result, began, ended);
+                    .formatted(name, file, isSocket() ? "" : names(), result, startLine, endLine);
         }
 
         private String names() {
@@ -102,7 +102,7 @@ public final class SystemCalls implements Closeable {
                         "-y",
                         "-xx",
                         "-s",
-                        Integer.toString(SEEN_BYTES),
+                        Integer.toString(CAPTURED_BYTES),
                         "-e",
                         TRACED,
                         "-o",
@@ -112,10 +112,10 @@ public final class SystemCalls implements Closeable {
                 .redirectErrorStream(true)
                 .start();
         // "Process 123 attached": one line for all threads of the process.
-        String said = strace.inputReader(StandardCharsets.UTF_8).readLine();
-        if (said == null || !said.contains("attached")) {
+        String firstLine = strace.inputReader(StandardCharsets.UTF_8).readLine();
+        if (firstLine == null || !firstLine.contains("attached")) {
             strace.destroyForcibly().waitFor();
-            throw new IOException("strace: " + said);
+            throw new IOException("strace: " + firstLine);
         }
         return new SystemCalls(strace, trace);
     }
@@ -131,36 +131,37 @@ public final class SystemCalls implements Closeable {
 
     private static List<Call> parse(List<String> lines) {
         var calls = new ArrayList<Call>();
-        Map<String, Matcher> begun = new HashMap<>();
-        Map<String, Integer> begunAt = new HashMap<>();
+        Map<String, Matcher> pending = new HashMap<>();
+        Map<String, Integer> pendingSince = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
-            Matcher whole = WHOLE.matcher(lines.get(i));
+            Matcher complete = COMPLETE.matcher(lines.get(i));
             Matcher unfinished = UNFINISHED.matcher(lines.get(i));
             Matcher resumed = RESUMED.matcher(lines.get(i));
             if (unfinished.matches()) {
-                begun.put(unfinished.group(1), unfinished);
-                begunAt.put(unfinished.group(1), i);
+                pending.put(unfinished.group(1), unfinished);
+                pendingSince.put(unfinished.group(1), i);
             } else if (resumed.matches()) {
-                Matcher first = begun.remove(resumed.group(1));
+                Matcher first = pending.remove(resumed.group(1));
                 if (first != null) {
                     String arguments = first.group(3) + resumed.group(3);
-                    calls.add(call(resumed.group(2), arguments, begunAt.get(resumed.group(1)), i, resumed.group(4)));
+                    calls.add(
+                            call(resumed.group(2), arguments, pendingSince.get(resumed.group(1)), i, resumed.group(4)));
                 }
-            } else if (whole.matches()) {
-                calls.add(call(whole.group(2), whole.group(3), i, i, whole.group(4)));
+            } else if (complete.matches()) {
+                calls.add(call(complete.group(2), complete.group(3), i, i, complete.group(4)));
             }
         }
         return calls;
     }
 
-    private static Call call(String name, String arguments, int began, int ended, String result) {
+    private static Call call(String name, String arguments, int startLine, int endLine, String result) {
         Matcher file = FILE.matcher(arguments);
         var texts = new ArrayList<String>();
         for (Matcher text = TEXT.matcher(arguments); text.find(); ) {
             texts.add(decode(text.group(1)));
         }
         String path = file.find() ? decode(file.group(1)) : "";
-        return new Call(name, path, List.copyOf(texts), began, ended, Long.parseLong(result));
+        return new Call(name, path, List.copyOf(texts), startLine, endLine, Long.parseLong(result));
     }
 
     /** Decodes a string that strace printed as {@code \x61\x62}. */

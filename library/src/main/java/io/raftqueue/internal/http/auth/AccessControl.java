@@ -30,13 +30,13 @@ public final class AccessControl {
 
     private final @Nullable CurrentAccess access;
     private final RateLimiter rates = new RateLimiter();
-    private final LogThrottle refusals = new LogThrottle();
+    private final LogThrottle rejectionLog = new LogThrottle();
     private final MemberAudit members = new MemberAudit();
 
     /** The authenticated requests in flight, each with the access list that authenticated it. */
-    private final Map<AuthContext, AccessList> inside = new ConcurrentHashMap<>();
+    private final Map<AuthContext, AccessList> authenticated = new ConcurrentHashMap<>();
 
-    private final AtomicBoolean looking = new AtomicBoolean();
+    private final AtomicBoolean refreshing = new AtomicBoolean();
 
     private final @Nullable NodeTls tls;
     private final boolean ownsTls;
@@ -66,7 +66,7 @@ public final class AccessControl {
 
     /** Whether clients are migrating to TLS and tokens, so that neither is enforced yet. */
     private boolean prefers() {
-        return tls != null && tls.prefers();
+        return tls != null && tls.allowsPlaintext();
     }
 
     public void close() {
@@ -88,7 +88,7 @@ public final class AccessControl {
     }
 
     /** Identifies the principal of a request. */
-    public void meet(AuthContext call) {
+    public void authenticate(AuthContext call) {
         if (tls != null && !call.isSecure()) {
             if (!prefers()) {
                 call.principal(new Principal(null, false, ""));
@@ -112,16 +112,16 @@ public final class AccessControl {
                                 ? "the Authorization header is neither Bearer, nor Basic with a token as " + "password"
                                 : "this token is not in the access file of this node"));
         if (client != null) {
-            inside.put(call, list); // last, because from here on refresh() may replace the principal
+            authenticated.put(call, list); // last, because from here on refresh() may replace the principal
         }
     }
 
     /** Rejects the request with 400 if TLS is required and was not used. */
     public void checkSecure(AuthContext call, HttpServerExchange exchange) {
-        if (tls != null && !tls.prefers() && !call.isSecure()) {
+        if (tls != null && !tls.allowsPlaintext() && !call.isSecure()) {
             String host = call.header("Host");
             throw audited(
-                    Problem.USE_HTTPS.refuse("nothing was done: begin the address with https://"
+                    Problem.USE_HTTPS.reject("nothing was done: begin the address with https://"
                             + (host == null ? "" : ", as in https://" + host)
                             + (call.header("Authorization") == null
                                     ? ""
@@ -132,8 +132,8 @@ public final class AccessControl {
     }
 
     /** Rejects the request with 401, 403 or 429 if the client may not make it. */
-    public void admit(AuthContext call, Permission permission, HttpServerExchange exchange) {
-        if (access != null && prefers() && !call.principal().meets(permission, call.uri())) {
+    public void authorize(AuthContext call, Permission permission, HttpServerExchange exchange) {
+        if (access != null && prefers() && !call.principal().satisfies(permission, call.uri())) {
             tokenless.increment();
         }
         try {
@@ -141,46 +141,48 @@ public final class AccessControl {
             Client client = call.principal().client();
             if (client != null
                     && permission.requiresToken()
-                    && !call.principal().free()) {
+                    && !call.principal().unrestricted()) {
                 rates.check(client);
             }
-        } catch (Problem.Refusal refusal) {
-            throw audited(refusal, call, exchange);
+        } catch (Problem.Rejection rejection) {
+            throw audited(rejection, call, exchange);
         }
     }
 
-    private Problem.Refusal audited(Problem.Refusal refusal, AuthContext call, HttpServerExchange exchange) {
-        if (refusals.isOver(address(exchange))) {
+    private Problem.Rejection audited(Problem.Rejection rejection, AuthContext call, HttpServerExchange exchange) {
+        if (rejectionLog.tryAcquire(address(exchange))) {
             Audit.log(
                     call.principal().name(),
                     address(exchange),
                     // Omit the query, which may contain an error text and thus part of a message.
-                    "refused with " + refusal.answer().status() + ": " + exchange.getRequestMethod() + " "
+                    "refused with " + rejection.response().status() + ": " + exchange.getRequestMethod() + " "
                             + exchange.getRequestPath());
         }
-        return refusal;
+        return rejection;
     }
 
-    public void left(AuthContext call) {
-        inside.remove(call);
+    public void onComplete(AuthContext call) {
+        authenticated.remove(call);
     }
 
     /**
      * Extracts the token from {@code Bearer TOKEN}, or from the Basic password of any user. Returns null if the header
      * is malformed.
      */
-    private static @Nullable String token(String given) {
-        if (given.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            return given.substring(BEARER.length()).strip();
-        } else if (!given.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
+    private static @Nullable String token(String header) {
+        if (header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+            return header.substring(BEARER.length()).strip();
+        } else if (!header.regionMatches(true, 0, BASIC, 0, BASIC.length())) {
             return null;
         }
         try {
             byte[] decoded =
-                    Base64.getDecoder().decode(given.substring(BASIC.length()).strip());
-            String both = new String(decoded, StandardCharsets.UTF_8);
-            int colon = both.indexOf(':');
-            return colon < 0 || colon == both.length() - 1 ? both.replace(":", "") : both.substring(colon + 1);
+                    Base64.getDecoder().decode(header.substring(BASIC.length()).strip());
+            String credentials = new String(decoded, StandardCharsets.UTF_8);
+            int colon = credentials.indexOf(':');
+            return colon < 0 || colon == credentials.length() - 1
+                    ? credentials.replace(":", "")
+                    : credentials.substring(colon + 1);
         } catch (IllegalArgumentException e) {
             return null;
         }
@@ -191,28 +193,28 @@ public final class AccessControl {
      * about once a second. While a call is stuck on the disk, further calls return immediately, because they share a
      * few threads with requests.
      */
-    public void look(RaftNode node) {
-        if (access != null && looking.compareAndSet(false, true)) {
+    public void refresh(RaftNode node) {
+        if (access != null && refreshing.compareAndSet(false, true)) {
             try {
-                members.look(node.status());
-                look(access);
+                members.logChanges(node.status());
+                refresh(access);
             } finally {
-                looking.set(false);
+                refreshing.set(false);
             }
         }
     }
 
-    private void look(CurrentAccess access) {
-        if (access.look()) {
-            rates.forgetIdle(System.nanoTime());
+    private void refresh(CurrentAccess access) {
+        if (access.reload()) {
+            rates.removeIdle(System.nanoTime());
             Audit.log(
                     "-",
                     "this node",
                     "the access file was read again: digest " + access.list().digest());
         }
         AccessList now = access.list();
-        inside.forEach((call, was) -> {
-            if (was != now && inside.replace(call, was, now)) {
+        authenticated.forEach((call, previous) -> {
+            if (previous != now && authenticated.replace(call, previous, now)) {
                 recheck(call, now);
             }
         });
@@ -221,13 +223,13 @@ public final class AccessControl {
     private static void recheck(AuthContext call, AccessList now) {
         Client before = call.principal().client();
         call.principal(new Principal(
-                before == null ? null : now.same(before),
-                call.principal().free(),
+                before == null ? null : now.lookUp(before),
+                call.principal().unrestricted(),
                 "the token was revoked while the request was waiting"));
         try {
             call.principal().check(call.permission(), call.uri());
-        } catch (Problem.Refusal refusal) {
-            call.refused(refusal);
+        } catch (Problem.Rejection rejection) {
+            call.revoke(rejection);
         }
     }
 
@@ -235,7 +237,7 @@ public final class AccessControl {
      * Returns, for {@code /metrics}, the number of requests that would have been rejected if TLS and tokens were
      * enforced; empty if they are.
      */
-    public Map<String, Long> unprepared() {
+    public Map<String, Long> insecureRequests() {
         return prefers() ? Map.of("plain", plain.sum(), "tokenless", tokenless.sum()) : Map.of();
     }
 
@@ -246,19 +248,19 @@ public final class AccessControl {
     }
 
     /** Writes an admin request to the audit log. */
-    public void audit(AuthContext call, HttpServerExchange exchange, Response answer) {
-        int status = answer.status();
+    public void audit(AuthContext call, HttpServerExchange exchange, Response response) {
+        int status = response.status();
         if (access != null && call.permission().role() == ClientRole.ADMIN) {
             byte[] body = call.body();
-            String with = body.length == 0 || status >= 300 ? "" : " " + new String(body, StandardCharsets.UTF_8);
-            Audit.log(call.principal().name(), address(exchange), request(exchange) + " " + status + with);
+            String suffix = body.length == 0 || status >= 300 ? "" : " " + new String(body, StandardCharsets.UTF_8);
+            Audit.log(call.principal().name(), address(exchange), request(exchange) + " " + status + suffix);
         }
     }
 
     /** Writes an admin action to the audit log, for routes whose permission does not identify it as one. */
-    public void did(AuthContext call, String what) {
+    public void auditAction(AuthContext call, String action) {
         if (access != null) {
-            Audit.log(call.principal().name(), call.peer(), what);
+            Audit.log(call.principal().name(), call.peer(), action);
         }
     }
 

@@ -29,5 +29,5 @@ public interface AuthContext {
     Permission permission();
 
     /** Ends the request's wait, because its permission was revoked. Work in progress is completed. */
-    void refused(Problem.Refusal refusal);
+    void revoke(Problem.Rejection rejection);
 }

@@ -44,33 +44,33 @@ public final class CsrfFilter {
      * @param hostTrusted whether DNS rebinding is ruled out, by a certificate or because a browser sends its token only
      *     to this host
      */
-    public void check(HttpServerExchange exchange, boolean unsafeGet, boolean known) {
+    public void check(HttpServerExchange exchange, boolean unsafeGet, boolean hostTrusted) {
         HeaderMap headers = exchange.getRequestHeaders();
         String site = headers.getFirst("Sec-Fetch-Site");
         if (site != null && !site.equals("none") && !site.equals("same-origin")) {
-            throw Problem.FOREIGN_PAGE.refuse("the browser reports a cross-site request (Sec-Fetch-Site)");
+            throw Problem.CROSS_SITE_REQUEST.reject("the browser reports a cross-site request (Sec-Fetch-Site)");
         }
         String host = headers.getFirst(Headers.HOST);
         String origin = headers.getFirst(Headers.ORIGIN);
         // A proxy may have rewritten Host; with Sec-Fetch-Site, the browser has already compared the origins.
-        boolean own = "same-origin".equals(site);
-        if (!own && origin != null && (host == null || !origin.endsWith("//" + host))) {
-            throw Problem.FOREIGN_PAGE.refuse(
+        boolean sameOrigin = "same-origin".equals(site);
+        if (!sameOrigin && origin != null && (host == null || !origin.endsWith("//" + host))) {
+            throw Problem.CROSS_SITE_REQUEST.reject(
                     "the browser reports a cross-site request (Origin); if it came from this server's web UI, the"
                             + " proxy in front of this server must forward the Host header");
         }
         if (!isBrowser(headers)) {
             return;
         }
-        if (host != null && !known && !isOurs(host)) {
+        if (host != null && !hostTrusted && !isAllowedHost(host)) {
             // DNS rebinding: the owner of a host name can point it at this server, making their pages same-origin.
-            throw Problem.FOREIGN_PAGE.refuse("the browser used the host name " + Uri.shortened(host)
+            throw Problem.CROSS_SITE_REQUEST.reject("the browser used the host name " + Uri.abbreviate(host)
                     + ", which is not a name of this server: use localhost or an IP address, or start the server with"
                     + " -host and that name");
         }
         if (site == null && unsafeGet) {
             // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses.
-            throw Problem.FOREIGN_PAGE.refuse(
+            throw Problem.CROSS_SITE_REQUEST.reject(
                     "this request removes a message, and the browser does not say which site" + " sent it: use curl");
         }
     }
@@ -90,7 +90,7 @@ public final class CsrfFilter {
                 || (headers.contains(Headers.ACCEPT_LANGUAGE) && agent != null && agent.startsWith("Mozilla/"));
     }
 
-    private boolean isOurs(String hostAndPort) {
+    private boolean isAllowedHost(String hostAndPort) {
         String host = withoutPort(hostAndPort).toLowerCase(Locale.ROOT);
         return host.equals("localhost")
                 || host.endsWith(".localhost")

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Allows one event per second from each source. Tracks at most 1,000 sources. */
 final class LogThrottle {
-    private static final int MOST = 1_000;
-    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int MAX_SOURCES = 1_000;
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     @GuardedBy("this")
     private final Map<String, Long> last = new LinkedHashMap<>() {
@@ -16,14 +16,14 @@ final class LogThrottle {
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Long> eldest) {
-            return size() > MOST;
+            return size() > MAX_SOURCES;
         }
     };
 
-    synchronized boolean isOver(String source) {
+    synchronized boolean tryAcquire(String source) {
         long now = System.nanoTime();
         Long before = last.get(source);
-        if (before != null && now - before < PAUSE_NANOS) {
+        if (before != null && now - before < INTERVAL_NANOS) {
             return false;
         }
         last.remove(source); // reinsert to make it the newest entry

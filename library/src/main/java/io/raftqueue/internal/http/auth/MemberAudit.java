@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberAudit {
     /** The address of each member at the last check; null until this node belongs to a cluster. */
-    private @Nullable Map<String, String> before;
+    private @Nullable Map<String, String> previous;
 
-    void look(NodeStatus status) {
+    void logChanges(NodeStatus status) {
         if (status.clusterId() == null) {
             return;
         }
@@ -23,8 +23,8 @@ final class MemberAudit {
         for (MemberStatus member : status.members()) {
             now.put(member.id(), member.raftAddress());
         }
-        if (before != null) {
-            Map<String, String> old = before;
+        if (previous != null) {
+            Map<String, String> old = previous;
             now.forEach((id, address) -> {
                 if (!old.containsKey(id)) {
                     Audit.log(id, address, "became a member");
@@ -36,6 +36,6 @@ final class MemberAudit {
                 }
             });
         }
-        before = now;
+        previous = now;
     }
 }

@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * @param unrestricted whether the caller has full access, because tokens are not enforced
  * @param authError why authentication failed, for the error message
  */
-public record Principal(@Nullable Client client, boolean free, String flaw) {
-    public static final Principal ANYBODY = new Principal(null, true, "");
+public record Principal(@Nullable Client client, boolean unrestricted, String authError) {
+    public static final Principal UNRESTRICTED = new Principal(null, true, "");
 
     /** Whether the caller is unauthenticated, in which case the server spends few resources on the request. */
-    public boolean isStranger() {
-        return !free && client == null;
+    public boolean isUnauthenticated() {
+        return !unrestricted && client == null;
     }
 
     public String name() {
@@ -27,31 +27,31 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
 
     /** Whether the caller may see more than the node's basic health. */
     public boolean seesDetails() {
-        return free || (client != null && client.maySomewhere(ClientRole.BROWSE));
+        return unrestricted || (client != null && client.maySomewhere(ClientRole.BROWSE));
     }
 
     public boolean may(ClientRole role, String queue) {
-        return free || (client != null && client.may(role, queue));
+        return unrestricted || (client != null && client.may(role, queue));
     }
 
     /** Whether the caller has this role for all queues and for the node itself. */
     public boolean mayEverywhere(ClientRole role) {
-        return free || (client != null && client.mayEverywhere(role));
+        return unrestricted || (client != null && client.mayEverywhere(role));
     }
 
     /** Rejects the request with 403 if the caller lacks this role for the queue. */
     public void check(ClientRole role, String queue) {
         if (!may(role, queue)) {
-            throw forbidden(role, "queue " + Uri.shortened(queue));
+            throw forbidden(role, "queue " + Uri.abbreviate(queue));
         }
     }
 
     /** Whether the token alone would authorize this request. */
-    boolean meets(Permission permission, Uri uri) {
+    boolean satisfies(Permission permission, Uri uri) {
         try {
-            new Principal(client, false, flaw).check(permission, uri);
+            new Principal(client, false, authError).check(permission, uri);
             return true;
-        } catch (Problem.Refusal refusal) {
+        } catch (Problem.Rejection rejection) {
             return false;
         }
     }
@@ -59,14 +59,14 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
     /** Rejects the request with 401 or 403 if the caller may not make it. */
     public void check(Permission permission, Uri uri) {
         ClientRole role = permission.role();
-        if (!permission.requiresToken() || free) {
+        if (!permission.requiresToken() || unrestricted) {
             return;
         }
         if (client == null) {
-            String word = role == null ? "send" : role.word();
-            throw Problem.NO_TOKEN.refuse(
-                    flaw + ": this needs " + (role == null ? "a role" : "role " + word) + "; \"queue token NAME " + word
-                            + "\" on a node creates a token, to send as \"Authorization: Bearer TOKEN\"");
+            String roleName = role == null ? "send" : role.word();
+            throw Problem.NO_TOKEN.reject(authError + ": this needs " + (role == null ? "a role" : "role " + roleName)
+                    + "; \"queue token NAME " + roleName
+                    + "\" on a node creates a token, to send as \"Authorization: Bearer TOKEN\"");
         }
         if (role == null) {
             return;
@@ -88,8 +88,8 @@ public record Principal(@Nullable Client client, boolean free, String flaw) {
         }
     }
 
-    private Problem.Refusal forbidden(ClientRole role, String queue) {
-        return Problem.NOT_ALLOWED.refuse("this needs role " + role.word() + " for " + queue + ", and client " + name()
+    private Problem.Rejection forbidden(ClientRole role, String queue) {
+        return Problem.NOT_ALLOWED.reject("this needs role " + role.word() + " for " + queue + ", and client " + name()
                 + " has only: " + (client == null ? "nothing" : client.allowed())
                 + "; to grant it, edit the client's line in the access file");
     }

@@ -13,7 +13,7 @@ final class RateLimiter {
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
     /** For each client name, the {@link System#nanoTime()} until which its past requests use up its rate. */
-    private final Map<String, Long> takenUntil = new ConcurrentHashMap<>();
+    private final Map<String, Long> usedUntil = new ConcurrentHashMap<>();
 
     /** Rejects the request with 429 if the client exceeds its rate. */
     void check(Client client) {
@@ -21,7 +21,7 @@ final class RateLimiter {
             long wait = take(client, System.nanoTime());
             if (wait > 0) {
                 long seconds = Math.max(1, (wait + 999_999_999) / 1_000_000_000);
-                throw Problem.TOO_OFTEN.refuse(
+                throw Problem.RATE_LIMITED.reject(
                         "client " + client.name() + " may make " + client.perMinute()
                                 + " requests a minute on each node; slow down, or raise its rate in the "
                                 + "access file",
@@ -36,13 +36,13 @@ final class RateLimiter {
      * counted.
      */
     long take(Client client, long now) {
-        long each = MINUTE_NANOS / client.perMinute();
-        long burst = Math.max(1, client.perMinute() / 60) * each;
+        long intervalNanos = MINUTE_NANOS / client.perMinute();
+        long burst = Math.max(1, client.perMinute() / 60) * intervalNanos;
         var wait = new long[1];
-        takenUntil.compute(client.name(), (name, until) -> {
+        usedUntil.compute(client.name(), (name, until) -> {
             long from = until == null || until - now < 0 ? now : until;
-            wait[0] = from + each - now - burst;
-            return wait[0] > 0 ? from : from + each;
+            wait[0] = from + intervalNanos - now - burst;
+            return wait[0] > 0 ? from : from + intervalNanos;
         });
         return wait[0];
     }
@@ -50,12 +50,12 @@ final class RateLimiter {
     /**
      * Removes clients whose allowance is fully restored, so that names removed from the access file do not accumulate.
      */
-    void forgetIdle(long now) {
-        takenUntil.values().removeIf(until -> until - now <= 0);
+    void removeIdle(long now) {
+        usedUntil.values().removeIf(until -> until - now <= 0);
     }
 
     /** Returns the number of tracked clients. */
     int size() {
-        return takenUntil.size();
+        return usedUntil.size();
     }
 }

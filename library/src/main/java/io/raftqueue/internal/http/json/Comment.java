@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param dropped the names of the first few unknown fields
  */
 public record Comment(@Nullable String timestamp, String author, String content, List<String> dropped) {
-    private static final int MOST_DROPPED = 5;
+    private static final int MAX_DROPPED = 5;
 
     /**
      * Parses one comment.
@@ -37,8 +37,8 @@ public record Comment(@Nullable String timestamp, String author, String content,
             boolean timestamp = field.equals("timestamp");
             if (!timestamp && !field.equals("author") && !field.equals("content")) {
                 value.skipChildren();
-                if (dropped.size() < MOST_DROPPED) {
-                    dropped.add(Uri.shortened(name));
+                if (dropped.size() < MAX_DROPPED) {
+                    dropped.add(Uri.abbreviate(name));
                 }
             } else if (value.currentToken() != JsonToken.VALUE_NULL) {
                 String text = Json.text("its " + name, value);

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  * mark, which some editors and tools write, is skipped.
  */
 public final class Json {
-    private static final int DEEPEST = 10_000;
+    private static final int MAX_DEPTH = 10_000;
 
     // The body size is already limited, so Jackson only has to limit nesting. Applications bring their own Jackson
     // version, so this uses only the 2.15 API; names keep its limit of 50,000 characters.
     private static final JsonFactory FACTORY = new JsonFactoryBuilder()
             .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxNestingDepth(DEEPEST)
+                    .maxNestingDepth(MAX_DEPTH)
                     .maxStringLength(Integer.MAX_VALUE)
                     .maxNumberLength(Integer.MAX_VALUE)
                     .build())
@@ -49,7 +49,7 @@ public final class Json {
         try {
             chars = StandardCharsets.UTF_8
                     .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes, begin(bytes), bytes.length - begin(bytes)));
+                    .decode(ByteBuffer.wrap(bytes, startOffset(bytes), bytes.length - startOffset(bytes)));
         } catch (CharacterCodingException e) {
             throw new IOException("it is not UTF-8", e);
         }
@@ -57,10 +57,10 @@ public final class Json {
     }
 
     /** Returns the offset of the JSON, after the byte order mark if there is one. */
-    private static int begin(byte[] bytes) {
-        boolean marked =
+    private static int startOffset(byte[] bytes) {
+        boolean hasBom =
                 bytes.length >= 3 && bytes[0] == (byte) 0xef && bytes[1] == (byte) 0xbb && bytes[2] == (byte) 0xbf;
-        return marked ? 3 : 0;
+        return hasBom ? 3 : 0;
     }
 
     /** Receives one member of an object, with the parser at its value. */
@@ -68,7 +68,7 @@ public final class Json {
         void read(String name, JsonParser value) throws IOException;
     }
 
-    public static void object(byte[] bytes, Member each) throws IOException {
+    public static void object(byte[] bytes, Member visitor) throws IOException {
         try (JsonParser parser = parser(bytes)) {
             JsonToken first = parser.nextToken();
             if (first != JsonToken.START_OBJECT) {
@@ -77,7 +77,7 @@ public final class Json {
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
                 String name = parser.currentName();
                 parser.nextToken();
-                each.read(name, parser);
+                visitor.read(name, parser);
             }
             expectEnd(parser);
         }
@@ -92,7 +92,7 @@ public final class Json {
     }
 
     /** Returns the error message without the input excerpt that Jackson adds. */
-    public static String complaint(IOException e) {
+    public static String errorMessage(IOException e) {
         if (e instanceof com.fasterxml.jackson.core.JsonProcessingException json) {
             String at = json.getLocation() == null
                     ? ""
@@ -121,7 +121,7 @@ public final class Json {
 
     /** Whether the bytes are a single JSON value. Decodes incrementally to avoid a larger copy as characters. */
     public static boolean isJson(byte[] bytes) {
-        var json = new ByteArrayInputStream(bytes, begin(bytes), bytes.length - begin(bytes));
+        var json = new ByteArrayInputStream(bytes, startOffset(bytes), bytes.length - startOffset(bytes));
         var characters = new InputStreamReader(json, StandardCharsets.UTF_8.newDecoder());
         try (JsonParser parser = FACTORY.createParser(characters)) {
             if (parser.nextToken() == null) {
@@ -140,20 +140,20 @@ public final class Json {
      * JsonSanitizer#sanitize sanitized}.
      */
     static boolean isReadable(byte[] bytes) {
-        return isJson(bytes) && JsonSanitizer.complaint(bytes) == null;
+        return isJson(bytes) && JsonSanitizer.findProblem(bytes) == null;
     }
 
     /** Explains why the bytes are not {@linkplain #isReadable readable}. */
-    public static String oddity(byte[] bytes) {
+    public static String whyUnreadable(byte[] bytes) {
         try (JsonParser parser = parser(bytes)) {
             if (parser.nextToken() == null) {
                 return "it is empty";
             }
             parser.skipChildren();
             expectEnd(parser);
-            return String.valueOf(JsonSanitizer.complaint(bytes));
+            return String.valueOf(JsonSanitizer.findProblem(bytes));
         } catch (IOException e) {
-            return "it is not JSON: " + complaint(e);
+            return "it is not JSON: " + errorMessage(e);
         }
     }
 
@@ -164,19 +164,22 @@ public final class Json {
     }
 
     /** Whether an optional body is effectively empty. Many clients send one of these values in place of no body. */
-    public static boolean saysNothing(byte[] body) {
+    public static boolean isEmptyBody(byte[] body) {
         return body.length == 0
                 || (body.length < 64
                         && Set.of("", "{}", "[]", "null", "\"\"")
-                                .contains(
-                                        new String(body, begin(body), body.length - begin(body), StandardCharsets.UTF_8)
-                                                .replaceAll("\\s", "")));
+                                .contains(new String(
+                                                body,
+                                                startOffset(body),
+                                                body.length - startOffset(body),
+                                                StandardCharsets.UTF_8)
+                                        .replaceAll("\\s", "")));
     }
 
     /** Writes the JSON without whitespace between tokens. */
     public static void compact(byte[] json, IntConsumer out) {
         boolean inString = false;
-        for (int i = begin(json); i < json.length; i++) {
+        for (int i = startOffset(json); i < json.length; i++) {
             byte b = json[i];
             if (inString) {
                 out.accept(b);
@@ -207,11 +210,11 @@ public final class Json {
             return true;
         }
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
-        CharBuffer some = CharBuffer.allocate(Math.min(bytes.length + 1, 4_096));
+        CharBuffer scratch = CharBuffer.allocate(Math.min(bytes.length + 1, 4_096));
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CoderResult result = CoderResult.OVERFLOW;
         while (result.isOverflow()) {
-            result = decoder.decode(in, some.clear(), true);
+            result = decoder.decode(in, scratch.clear(), true);
         }
         return !result.isError();
     }

@@ -3,7 +3,7 @@ package io.raftqueue.internal.http.json;
 /** Iterates over the elements of a compact JSON array or the members of an object, without copying. */
 public final class JsonSplitter {
     private final byte[] json;
-    private int at;
+    private int position;
     private boolean ended;
 
     /** The start and end offsets of the part found by {@link #next}. */
@@ -16,37 +16,37 @@ public final class JsonSplitter {
      */
     public JsonSplitter(byte[] json, int from) {
         this.json = json;
-        this.at = from;
+        this.position = from;
     }
 
     /** Advances to the next part; returns false if there is none. */
     public boolean next() {
-        begin = at;
+        begin = position;
         int depth = 0;
         while (!ended) {
-            byte b = json[at];
+            byte b = json[position];
             if (b == '"') {
-                at = endOfString(json, at);
+                position = endOfString(json, position);
             } else if (b == '[' || b == '{') {
                 depth++;
             } else if (b == ']' || b == '}') {
                 ended = depth-- == 0;
             }
             if (ended || (b == ',' && depth == 0)) {
-                end = at++;
+                end = position++;
                 return end > begin;
             }
-            at++;
+            position++;
         }
         return false;
     }
 
     /** Returns the offset of the closing quote of the string that starts at {@code begin}. */
     public static int endOfString(byte[] json, int begin) {
-        int at = begin + 1;
-        while (json[at] != '"') {
-            at += json[at] == '\\' ? 2 : 1;
+        int position = begin + 1;
+        while (json[position] != '"') {
+            position += json[position] == '\\' ? 2 : 1;
         }
-        return at;
+        return position;
     }
 }

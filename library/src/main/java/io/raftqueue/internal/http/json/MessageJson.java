@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The JSON of messages under {@code /queues}. */
 public final class MessageJson {
     static final String FORM = "application/x-www-form-urlencoded";
-    private static final int MOST_ELEMENTS = 100_000;
+    private static final int MAX_ELEMENTS = 100_000;
 
     /** A multiple of three, so that only the end has padding. */
     private static final int BASE64_STEP = 3 << 10;
@@ -52,39 +52,39 @@ public final class MessageJson {
     /**
      * Returns the response {@code {"messages":[…]}}.
      *
-     * @param more supplies additional fields for each message, each preceded by a comma
+     * @param extraFields supplies additional fields for each message, each preceded by a comma
      * @param reserve called with the size of each allocation beforehand
      */
-    public static Response list(List<EncodedMessage> messages, IntFunction<String> more, LongConsumer reserve) {
+    public static Response list(List<EncodedMessage> messages, IntFunction<String> extraFields, LongConsumer reserve) {
         var out = new ResponseBuffer(reserve);
         out.write("{\"messages\":[");
         for (int i = 0; i < messages.size(); i++) {
             out.write(i == 0 ? "{" : ",{");
-            append(out, messages.get(i), more.apply(i));
+            append(out, messages.get(i), extraFields.apply(i));
         }
         out.write("]}\n");
         return Response.json(out).with("Cache-Control", "no-store");
     }
 
     public static long bytes(List<EncodedMessage> messages) {
-        return messages.stream().mapToLong(each -> each.payload().length).sum();
+        return messages.stream().mapToLong(message -> message.payload().length).sum();
     }
 
     /** Writes the fields of a message and the closing brace. */
-    public static void append(ResponseBuffer out, EncodedMessage message, String more) {
+    public static void append(ResponseBuffer out, EncodedMessage message, String extraFields) {
         out.write("\"id\":\"" + message.id() + "\",\"sentAt\":\"" + message.sentAt() + "\",\"contentType\":"
                 + Json.quote(message.contentType()));
         if (message.key() != null) {
             out.write(",\"key\":" + Json.quote(message.key()));
         }
-        var given = new TreeMap<>(message.headers());
-        String group = given.remove(GROUP);
+        var declared = new TreeMap<>(message.headers());
+        String group = declared.remove(GROUP);
         if (group != null) {
             out.write(",\"group\":" + Json.quote(group));
         }
-        if (!given.isEmpty()) {
+        if (!declared.isEmpty()) {
             var headers = new StringBuilder();
-            given.forEach((name, value) -> {
+            declared.forEach((name, value) -> {
                 Json.quote(headers.append(headers.isEmpty() ? "" : ","), name).append(':');
                 Json.quote(headers, value);
             });
@@ -95,9 +95,9 @@ public final class MessageJson {
         out.write(form == Form.BYTES ? ",\"payloadBase64\":" : ",\"payload\":");
         switch (form) {
             case JSON -> {
-                byte[] mended = JsonSanitizer.mended(payload);
-                Json.compact(mended, out::write);
-                if (mended != payload) { // also include the exact bytes, for clients that need the original
+                byte[] sanitized = JsonSanitizer.sanitize(payload);
+                Json.compact(sanitized, out::write);
+                if (sanitized != payload) { // also include the exact bytes, for clients that need the original
                     out.write(",\"payloadBase64\":");
                     base64(payload, out);
                 }
@@ -105,14 +105,14 @@ public final class MessageJson {
             case TEXT -> Json.quote(payload, out);
             case BYTES -> base64(payload, out);
         }
-        out.write(more + "}");
+        out.write(extraFields + "}");
     }
 
     public static void base64(byte[] bytes, ResponseBuffer out) {
         out.write('"');
         for (int from = 0; from < bytes.length; from += BASE64_STEP) {
-            byte[] some = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + BASE64_STEP));
-            out.write(Base64.getEncoder().encode(some));
+            byte[] chunk = Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + BASE64_STEP));
+            out.write(Base64.getEncoder().encode(chunk));
         }
         out.write('"');
     }
@@ -140,11 +140,11 @@ public final class MessageJson {
      * Returns the content type of a body. The type is sniffed if the request has none, has the default of {@code curl
      * -d}, or has a wildcard such as {@code *}{@code /*}.
      */
-    public static String contentType(@Nullable String given, byte[] body) {
-        if (given != null
-                && !withoutParameters(given).equals(FORM)
-                && !withoutParameters(given).endsWith("/*")) {
-            return given;
+    public static String contentType(@Nullable String declared, byte[] body) {
+        if (declared != null
+                && !withoutParameters(declared).equals(FORM)
+                && !withoutParameters(declared).endsWith("/*")) {
+            return declared;
         }
         if (Json.isJson(body)) {
             return Response.JSON;
@@ -165,7 +165,7 @@ public final class MessageJson {
     public static Map<String, byte[]> members(byte[] body) throws IOException {
         byte[] json = Json.compact(body);
         if (json == null) {
-            throw new IOException(Json.oddity(body));
+            throw new IOException(Json.whyUnreadable(body));
         }
         return membersOfCompact(json);
     }
@@ -180,7 +180,7 @@ public final class MessageJson {
             int value = JsonSplitter.endOfString(part, 0) + 2;
             String name = name(part, 0);
             if (members.put(name, Arrays.copyOfRange(part, value, part.length)) != null) {
-                throw new IOException(Uri.shortened(name) + " appears twice");
+                throw new IOException(Uri.abbreviate(name) + " appears twice");
             }
         }
         return members;
@@ -210,7 +210,7 @@ public final class MessageJson {
     private static List<byte[]> parts(byte[] json) {
         var parts = new ArrayList<byte[]>();
         for (var next = new JsonSplitter(json, 1); next.next(); ) {
-            checkNumber(parts.size());
+            checkCount(parts.size());
             parts.add(Arrays.copyOfRange(json, next.begin, next.end));
         }
         return parts;
@@ -221,9 +221,9 @@ public final class MessageJson {
      *
      * @param before the number of parts before this one
      */
-    public static void checkNumber(int before) {
-        if (before == MOST_ELEMENTS) {
-            throw Problem.TOO_LARGE.refuse("the batch has more than " + MOST_ELEMENTS
+    public static void checkCount(int before) {
+        if (before == MAX_ELEMENTS) {
+            throw Problem.TOO_LARGE.reject("the batch has more than " + MAX_ELEMENTS
                     + " messages; none was stored: split it into smaller batches");
         }
     }

@@ -41,10 +41,10 @@ public final class SettingsJson {
 
     private static long value(QueueSetting setting, JsonParser value) throws IOException {
         if (value.currentToken() == JsonToken.VALUE_STRING && !isText(setting)) {
-            throw new IllegalArgumentException(setting.name() + " is the text " + Uri.shortened(value.getText())
-                    + ": it is " + setting.kind().written + ", without quotes");
+            throw new IllegalArgumentException(setting.name() + " is the text " + Uri.abbreviate(value.getText())
+                    + ": it is " + setting.kind().syntax + ", without quotes");
         }
-        return setting.read(value.getText());
+        return setting.parse(value.getText());
     }
 
     /** Whether the value is a JSON string; limits and flags are not. */

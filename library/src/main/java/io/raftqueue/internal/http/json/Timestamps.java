@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 final class Timestamps {
     private static final Pattern RFC_3339 = Pattern.compile("([0-9]{4})-([0-9]{2})-([0-9]{2})"
             + "T([0-9]{2}):([0-9]{2}):([0-9]{2})(?:\\.([0-9]+))?(?:Z|([+-])([0-9]{2}):([0-9]{2}))");
-    private static final int FINEST = 9;
+    private static final int MAX_FRACTION_DIGITS = 9;
 
     private Timestamps() {}
 
@@ -20,8 +20,8 @@ final class Timestamps {
      *
      * @throws IllegalArgumentException if it is invalid; the message gives the reason
      */
-    static String normalized(String given) {
-        Matcher m = RFC_3339.matcher(given);
+    static String normalized(String text) {
+        Matcher m = RFC_3339.matcher(text);
         if (!m.matches()) {
             throw new IllegalArgumentException("it is not RFC 3339, such as 2022-05-15T17:19:09Z");
         }
@@ -36,17 +36,17 @@ final class Timestamps {
             check("hour of its offset", number(m, 9), 0, 23);
             check("minute of its offset", number(m, 10), 0, 59);
             if (number(m, 9) != 0 || number(m, 10) != 0) {
-                zone = given.substring(m.start(8));
+                zone = text.substring(m.start(8));
             }
         }
-        return given.substring(0, m.end(6)) + fraction(m.group(7)) + zone;
+        return text.substring(0, m.end(6)) + fraction(m.group(7)) + zone;
     }
 
     private static String fraction(@org.jspecify.annotations.Nullable String digits) {
         if (digits == null) {
             return "";
         }
-        int end = Math.min(digits.length(), FINEST);
+        int end = Math.min(digits.length(), MAX_FRACTION_DIGITS);
         while (end > 0 && digits.charAt(end - 1) == '0') {
             end--;
         }
@@ -57,9 +57,9 @@ final class Timestamps {
         return Integer.parseInt(m.group(group));
     }
 
-    private static void check(String what, int value, int least, int most) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException("its " + what + " is " + value + ", not " + least + " to " + most);
+    private static void check(String field, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException("its " + field + " is " + value + ", not " + min + " to " + max);
         }
     }
 }

@@ -11,8 +11,8 @@ import java.util.List;
  * @param remedy what to do about it
  * @param queues the first few affected queues; empty if the issue concerns nodes
  */
-record HealthIssue(String kind, boolean grave, String what, String cure, List<String> queues) {
-    static HealthIssue ofNode(String kind, boolean grave, String what, String cure) {
-        return new HealthIssue(kind, grave, what, cure, List.of());
+record HealthIssue(String kind, boolean critical, String description, String remedy, List<String> queues) {
+    static HealthIssue ofNode(String kind, boolean critical, String description, String remedy) {
+        return new HealthIssue(kind, critical, description, remedy, List.of());
     }
 }

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 
 /** Describes the health issues of a cluster's nodes, as seen by one of them. */
 final class NodeHealth {
-    private static final int LONG_MILLIS = 3_000;
+    private static final int STALL_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
-    private static final int MANY_ENTRIES = 10_000;
+    private static final int MAX_LAG_ENTRIES = 10_000;
     private static final int CERTIFICATE_DAYS = 30;
 
     private final NodeStatus status;
@@ -38,21 +38,21 @@ final class NodeHealth {
                     status.id() + " was removed from its cluster",
                     "Use another node, and stop this one.");
         } else {
-            issues.members();
-            issues.disk();
-            issues.certificate();
+            issues.checkMembers();
+            issues.checkDisk();
+            issues.checkCertificate();
         }
         return issues.found;
     }
 
-    private void add(String kind, boolean grave, String what, String cure) {
-        found.add(HealthIssue.ofNode(kind, grave, what, cure));
+    private void add(String kind, boolean critical, String description, String remedy) {
+        found.add(HealthIssue.ofNode(kind, critical, description, remedy));
     }
 
-    private void members() {
+    private void checkMembers() {
         List<MemberStatus> voters =
                 status.members().stream().filter(MemberStatus::voter).toList();
-        String away = status.members().stream()
+        String unreachable = status.members().stream()
                 .filter(member -> !member.reachable() && !member.self())
                 .map(MemberStatus::id)
                 .collect(Collectors.joining(", "));
@@ -60,14 +60,14 @@ final class NodeHealth {
                 .filter(member -> member.reachable() || member.self())
                 .count();
         int majority = voters.size() / 2 + 1;
-        boolean several = away.contains(",");
-        String notReached = away + (several ? " are" : " is") + " unreachable";
+        boolean several = unreachable.contains(",");
+        String unreachableText = unreachable + (several ? " are" : " is") + " unreachable";
         if (status.leaderId() == null) {
             add(
                     "no-leader",
                     true,
                     "There is no leader: sends and receives are blocked"
-                            + (away.isEmpty() ? "" : ", and " + notReached),
+                            + (unreachable.isEmpty() ? "" : ", and " + unreachableText),
                     up < majority
                             ? "Start " + (several ? "them" : "it") + " again: " + majority + " of the " + voters.size()
                                     + " nodes must be up. No data is lost."
@@ -80,18 +80,18 @@ final class NodeHealth {
                     status.id() + " is not ready: " + String.join("; ", status.notReady()),
                     "Use another node in the meantime.");
         }
-        if (status.leaderId() != null && !away.isEmpty()) {
+        if (status.leaderId() != null && !unreachable.isEmpty()) {
             add(
                     "member-away",
                     up <= majority,
-                    notReached + ": "
+                    unreachableText + ": "
                             + (up <= majority ? "one more failure stops the queue" : "a majority is still up"),
                     "Start " + (several ? "them" : "it")
                             + " again with the same command line, or check the network. Remove a node that "
                             + "will not come back.");
         }
         for (MemberStatus member : status.members()) {
-            if (member.reachable() && member.lag() > MANY_ENTRIES) {
+            if (member.reachable() && member.lag() > MAX_LAG_ENTRIES) {
                 add(
                         "member-lags",
                         false,
@@ -101,9 +101,9 @@ final class NodeHealth {
         }
     }
 
-    private void disk() {
-        double free = figure(NodeFigure.DISK_FREE_BYTES);
-        double limit = figure(NodeFigure.DISK_WATERMARK_BYTES);
+    private void checkDisk() {
+        double free = stat(NodeFigure.DISK_FREE_BYTES);
+        double limit = stat(NodeFigure.DISK_WATERMARK_BYTES);
         if (!status.sendsRefused().isEmpty()) {
             add(
                     "sends-refused",
@@ -117,14 +117,13 @@ final class NodeHealth {
                     "The disk of " + status.id() + " is nearly full: " + mebibytes(free) + " free",
                     "Free up space: below " + mebibytes(limit) + ", sends may be rejected.");
         }
-        if (figure(NodeFigure.FSYNC_RUNNING_MILLIS) > LONG_MILLIS
-                || figure(NodeFigure.STATUS_AGE_MILLIS) > LONG_MILLIS) {
+        if (stat(NodeFigure.FSYNC_RUNNING_MILLIS) > STALL_MILLIS || stat(NodeFigure.STATUS_AGE_MILLIS) > STALL_MILLIS) {
             add(
                     "disk-hangs",
                     true,
                     "The disk of " + status.id() + " is not responding",
                     "Use another node, and check this machine's disk.");
-        } else if (figure(NodeFigure.FSYNC_P99_MILLIS) > SLOW_MILLIS) {
+        } else if (stat(NodeFigure.FSYNC_P99_MILLIS) > SLOW_MILLIS) {
             add(
                     "disk-slow",
                     false,
@@ -133,8 +132,8 @@ final class NodeHealth {
         }
     }
 
-    private void certificate() {
-        double days = figure(NodeFigure.CERTIFICATE_DAYS_LEFT);
+    private void checkCertificate() {
+        double days = stat(NodeFigure.CERTIFICATE_DAYS_LEFT);
         if (days < CERTIFICATE_DAYS) {
             add(
                     "certificate",
@@ -148,8 +147,8 @@ final class NodeHealth {
     }
 
     /** Returns the value, or NaN if the node does not report it, which makes every comparison false. */
-    private double figure(NodeFigure figure) {
-        return status.figures().getOrDefault(figure.key(), Double.NaN);
+    private double stat(NodeFigure stat) {
+        return status.figures().getOrDefault(stat.key(), Double.NaN);
     }
 
     private static String mebibytes(double bytes) {

@@ -18,35 +18,36 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
-public record Overview(RaftNode node, StatsHistory recent) {
-    public Response answer(Uri uri, Principal principal) {
+public record Overview(RaftNode node, StatsHistory history) {
+    public Response respond(Uri uri, Principal principal) {
         uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
-        String one = uri.parameter("queue");
+        String selectedQueue = uri.parameter("queue");
         NodeStatus status = node.status();
         List<QueueStats> queues = node.queues().stream()
-                .filter(queue -> one == null || one.equals(queue.name()))
+                .filter(queue -> selectedQueue == null || selectedQueue.equals(queue.name()))
                 .filter(queue -> principal.may(ClientRole.BROWSE, queue.name()))
                 .toList();
-        boolean whole = principal.mayEverywhere(ClientRole.BROWSE);
+        boolean clusterWide = principal.mayEverywhere(ClientRole.BROWSE);
         String everywhere = roles(principal::mayEverywhere);
         var json = new StringBuilder("{\"node\":").append(Json.quote(status.id()));
         json.append(",\"ready\":").append(status.ready());
         json.append(",\"client\":").append(Json.quote(principal.name()));
         json.append(",\"may\":").append(everywhere);
-        StatsHistory.Sample now = recent.sample(queues);
-        json.append(",\"now\":").append(json(whole ? now : now.withoutCommits()));
+        StatsHistory.Sample now = history.sample(queues);
+        json.append(",\"now\":").append(json(clusterWide ? now : now.withoutCommits()));
         if (uri.flag("recent")) {
-            List<StatsHistory.Sample> samples =
-                    one != null && !queues.isEmpty() ? recent.samples(one) : whole ? recent.samples() : List.of();
+            List<StatsHistory.Sample> samples = selectedQueue != null && !queues.isEmpty()
+                    ? history.samples(selectedQueue)
+                    : clusterWide ? history.samples() : List.of();
             json.append(",\"recent\":").append(list(samples.stream().map(Overview::json)));
         }
         var issues = new ArrayList<HealthIssue>();
-        if (whole) {
+        if (clusterWide) {
             nodes(json, status);
             issues.addAll(NodeHealth.of(status));
         }
         // Without a leader nothing can be consumed, so do not report that for every queue.
-        issues.addAll(QueueHealth.of(queues, status.leaderId() == null ? queue -> Duration.ZERO : recent::stillFor));
+        issues.addAll(QueueHealth.of(queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime));
         json.append(",\"troubles\":").append(list(issues.stream().map(Overview::json)));
         json.append(",\"queues\":")
                 .append(list(queues.stream()
@@ -67,18 +68,18 @@ public record Overview(RaftNode node, StatsHistory recent) {
                         .map(Json::quote)));
         json.append(",\"figures\":{")
                 .append(status.figures().entrySet().stream()
-                        .filter(figure -> Double.isFinite(figure.getValue()))
-                        .map(figure -> Json.quote(figure.getKey()) + ":" + figure.getValue())
+                        .filter(stat -> Double.isFinite(stat.getValue()))
+                        .map(stat -> Json.quote(stat.getKey()) + ":" + stat.getValue())
                         .collect(Collectors.joining(",")))
                 .append('}');
     }
 
-    private interface May {
-        boolean does(ClientRole role);
+    private interface RolePredicate {
+        boolean test(ClientRole role);
     }
 
-    private static String roles(May may) {
-        return list(Arrays.stream(ClientRole.values()).filter(may::does).map(role -> Json.quote(role.word())));
+    private static String roles(RolePredicate may) {
+        return list(Arrays.stream(ClientRole.values()).filter(may::test).map(role -> Json.quote(role.word())));
     }
 
     private static String list(Stream<String> elements) {
@@ -92,8 +93,8 @@ public record Overview(RaftNode node, StatsHistory recent) {
     }
 
     private static String json(HealthIssue issue) {
-        return "{\"kind\":" + Json.quote(issue.kind()) + ",\"grave\":" + issue.grave() + ",\"what\":"
-                + Json.quote(issue.what()) + ",\"cure\":" + Json.quote(issue.cure()) + ",\"queues\":"
+        return "{\"kind\":" + Json.quote(issue.kind()) + ",\"grave\":" + issue.critical() + ",\"what\":"
+                + Json.quote(issue.description()) + ",\"cure\":" + Json.quote(issue.remedy()) + ",\"queues\":"
                 + list(issue.queues().stream().map(Json::quote)) + "}";
     }
 

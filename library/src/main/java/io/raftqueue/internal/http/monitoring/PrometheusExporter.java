@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class PrometheusExporter {
     private final NodeStatus status;
     private final List<QueueStats> queues;
-    private final Map<Integer, Long> answers;
-    private final Map<String, Long> unprepared;
+    private final Map<Integer, Long> responses;
+    private final Map<String, Long> insecureRequests;
     private final StringBuilder text = new StringBuilder(4096);
 
     /**
@@ -26,41 +26,45 @@ public final class PrometheusExporter {
      * @param insecureRequests see {@link AccessControl#insecureRequests}
      */
     public PrometheusExporter(
-            NodeStatus status, List<QueueStats> queues, Map<Integer, Long> answers, Map<String, Long> unprepared) {
+            NodeStatus status,
+            List<QueueStats> queues,
+            Map<Integer, Long> responses,
+            Map<String, Long> insecureRequests) {
         this.status = status;
         this.queues = queues;
-        this.answers = answers;
-        this.unprepared = unprepared;
+        this.responses = responses;
+        this.insecureRequests = insecureRequests;
     }
 
     public String text() {
-        head("raftqueue_node_info", "gauge", "Always 1: the labels identify this node, its role and its leader");
+        header("raftqueue_node_info", "gauge", "Always 1: the labels identify this node, its role and its leader");
         line(
                 "raftqueue_node_info{id=\"" + label(status.id()) + "\",cluster=\"" + label(status.clusterId())
                         + "\",role=\"" + status.role().title() + "\",leader=\"" + label(status.leaderId()) + "\"}",
                 "1");
         metrics();
         new TreeMap<>(status.latencies()).forEach(this::histogram);
-        answers();
-        if (!unprepared.isEmpty()) {
-            head(
+        responseCounts();
+        if (!insecureRequests.isEmpty()) {
+            header(
                     "raftqueue_http_unprepared_total",
                     "counter",
                     "Requests without TLS (plain) or without a sufficient token (tokenless): once neither"
                             + " grows, both can be enforced");
-            unprepared.forEach((why, count) -> sample("raftqueue_http_unprepared_total", "why", why, count));
+            insecureRequests.forEach(
+                    (reason, count) -> sample("raftqueue_http_unprepared_total", "why", reason, count));
         }
         process();
         return text.toString();
     }
 
-    private void histogram(String of, Histogram durations) {
-        String name = "raftqueue_" + of + "_seconds";
-        head(
+    private void histogram(String operation, Histogram durations) {
+        String name = "raftqueue_" + operation + "_seconds";
+        header(
                 name,
                 "histogram",
-                "Duration of each " + of + " in seconds, since this node started: slow disks increase it"
-                        + (of.equals("commit") ? ", and so does a slow network" : ""));
+                "Duration of each " + operation + " in seconds, since this node started: slow disks increase it"
+                        + (operation.equals("commit") ? ", and so does a slow network" : ""));
         durations
                 .atMost()
                 .forEach((bound, count) -> line(name + "_bucket{le=\"" + number(bound) + "\"}", Long.toString(count)));
@@ -74,7 +78,7 @@ public final class PrometheusExporter {
         for (Metric metric : Metric.of(status, queues)) {
             if (!metric.name().equals(last)) {
                 last = metric.name();
-                head(last, metric.counter() ? "counter" : "gauge", metric.description());
+                header(last, metric.counter() ? "counter" : "gauge", metric.description());
             }
             double value = metric.value();
             if (!Double.isNaN(value)) {
@@ -84,18 +88,18 @@ public final class PrometheusExporter {
         }
     }
 
-    private void answers() {
-        head(
+    private void responseCounts() {
+        header(
                 "raftqueue_http_responses_total",
                 "counter",
                 "Responses of this HTTP server by status: for 400 and above, the response body gives the " + "cause");
-        answers.forEach((code, count) -> sample("raftqueue_http_responses_total", "code", code.toString(), count));
+        responses.forEach((code, count) -> sample("raftqueue_http_responses_total", "code", code.toString(), count));
     }
 
     /** Writes the process metrics, named as in the Prometheus client libraries. */
     private void process() {
         String version = PrometheusExporter.class.getPackage().getImplementationVersion();
-        head(
+        header(
                 "raftqueue_build_info",
                 "gauge",
                 "Always 1, with the release as a label: all members should run the same one");
@@ -121,7 +125,7 @@ public final class PrometheusExporter {
     }
 
     private void gauge(String name, String help, long value) {
-        head(name, "gauge", help);
+        header(name, "gauge", help);
         line(name, Long.toString(value));
     }
 
@@ -129,7 +133,7 @@ public final class PrometheusExporter {
         text.append(series).append(' ').append(value).append('\n');
     }
 
-    private void head(String name, String type, String help) {
+    private void header(String name, String type, String help) {
         text.append("# HELP ").append(name).append(' ').append(help.replace("\n", " "));
         text.append("\n# TYPE ").append(name).append(' ').append(type).append('\n');
     }

@@ -12,9 +12,9 @@ import java.util.function.ToLongFunction;
 /** Describes the health issues of queues. All queues with the same problem share one issue. */
 final class QueueHealth {
     /** The maximum number of queues named in an issue; those with the most messages come first. */
-    private static final int NAMED = 3;
+    private static final int MAX_NAMED = 3;
 
-    private static final Duration LONG = Duration.ofMinutes(1);
+    private static final Duration IDLE_THRESHOLD = Duration.ofMinutes(1);
 
     private QueueHealth() {}
 
@@ -23,9 +23,9 @@ final class QueueHealth {
      *
      * @param idleTime returns how long a queue has not delivered a message
      */
-    static List<HealthIssue> of(List<QueueStats> queues, Function<QueueStats, Duration> stillFor) {
+    static List<HealthIssue> of(List<QueueStats> queues, Function<QueueStats, Duration> idleTime) {
         var found = new ArrayList<HealthIssue>();
-        var full = Concerned.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
+        var full = AffectedQueues.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
         if (full.any()) {
             found.add(full.issue(
                     "queue-full",
@@ -33,20 +33,20 @@ final class QueueHealth {
                     full.names() + full.are() + " full: sends are rejected",
                     "Consume messages, or raise maxMessages or maxBytes."));
         }
-        var untouched = Concerned.of(
+        var unconsumed = AffectedQueues.of(
                 queues.stream()
-                        .filter(queue -> isUntouched(queue, stillFor.apply(queue)))
+                        .filter(queue -> isUnconsumed(queue, idleTime.apply(queue)))
                         .toList(),
                 QueueStats::depth);
-        if (untouched.any()) {
-            found.add(untouched.issue(
+        if (unconsumed.any()) {
+            found.add(unconsumed.issue(
                     "nobody-takes",
                     false,
-                    "No consumers on " + untouched.names() + ": " + untouched.count("message") + " waiting",
+                    "No consumers on " + unconsumed.names() + ": " + unconsumed.count("message") + " waiting",
                     "Check that the workers are running."));
         }
-        var dead =
-                Concerned.of(queues.stream().filter(queue -> queue.dead() > 0).toList(), QueueStats::dead);
+        var dead = AffectedQueues.of(
+                queues.stream().filter(queue -> queue.dead() > 0).toList(), QueueStats::dead);
         if (dead.any()) {
             found.add(dead.issue(
                     "dead-letters",
@@ -54,7 +54,7 @@ final class QueueHealth {
                     dead.count("dead letter") + " in " + dead.names(),
                     "Check why they failed, then requeue or delete them."));
         }
-        var paused = Concerned.of(
+        var paused = AffectedQueues.of(
                 queues.stream().filter(queue -> queue.settings().paused()).toList(), QueueStats::depth);
         if (paused.any()) {
             found.add(paused.issue(
@@ -68,18 +68,18 @@ final class QueueHealth {
 
     /** Whether a limit causes sends to be rejected. */
     static boolean isFull(QueueStats queue) {
-        long most = queue.settings().maxMessages();
-        long mostBytes = queue.settings().maxBytes();
-        return (most > 0 && queue.depth() + queue.leased() + queue.delayed() >= most)
-                || (mostBytes > 0 && queue.bytes() >= mostBytes);
+        long maxMessages = queue.settings().maxMessages();
+        long maxBytes = queue.settings().maxBytes();
+        return (maxMessages > 0 && queue.depth() + queue.leased() + queue.delayed() >= maxMessages)
+                || (maxBytes > 0 && queue.bytes() >= maxBytes);
     }
 
-    private static boolean isUntouched(QueueStats queue, Duration stillFor) {
+    private static boolean isUnconsumed(QueueStats queue, Duration idleTime) {
         return queue.depth() > queue.blocked()
                 && queue.leased() == 0
                 && !queue.settings().paused()
-                && queue.oldestAgeMillis() > LONG.toMillis()
-                && stillFor.compareTo(LONG) > 0;
+                && queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
+                && idleTime.compareTo(IDLE_THRESHOLD) > 0;
     }
 
     /**
@@ -87,15 +87,15 @@ final class QueueHealth {
      *
      * @param messages the number of affected messages
      */
-    private record Concerned(List<String> first, int more, long messages) {
-        static Concerned of(List<QueueStats> queues, ToLongFunction<QueueStats> messages) {
-            return new Concerned(
+    private record AffectedQueues(List<String> first, int more, long messages) {
+        static AffectedQueues of(List<QueueStats> queues, ToLongFunction<QueueStats> messages) {
+            return new AffectedQueues(
                     queues.stream()
                             .sorted(Comparator.comparingLong(messages).reversed())
-                            .limit(NAMED)
+                            .limit(MAX_NAMED)
                             .map(QueueStats::name)
                             .toList(),
-                    Math.max(0, queues.size() - NAMED),
+                    Math.max(0, queues.size() - MAX_NAMED),
                     queues.stream().mapToLong(messages).sum());
         }
 
@@ -111,12 +111,12 @@ final class QueueHealth {
             return first.size() == 1 ? " is" : " are";
         }
 
-        String count(String what) {
-            return String.format(Locale.ROOT, "%,d %s%s", messages, what, messages == 1 ? "" : "s");
+        String count(String text) {
+            return String.format(Locale.ROOT, "%,d %s%s", messages, text, messages == 1 ? "" : "s");
         }
 
-        HealthIssue issue(String kind, boolean grave, String what, String cure) {
-            return new HealthIssue(kind, grave, what, cure, first);
+        HealthIssue issue(String kind, boolean critical, String text, String remedy) {
+            return new HealthIssue(kind, critical, text, remedy, first);
         }
     }
 }

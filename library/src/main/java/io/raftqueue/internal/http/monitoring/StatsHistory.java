@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
  * how it started. Thread-safe.
  */
 public final class StatsHistory {
-    public static final int SECONDS_BETWEEN = 5;
-    private static final int MOST_SAMPLES = 15 * 60 / SECONDS_BETWEEN;
+    public static final int INTERVAL_SECONDS = 5;
+    private static final int MAX_SAMPLES = 15 * 60 / INTERVAL_SECONDS;
 
     /**
      * The counters summed over all queues at one point in time.
@@ -36,7 +36,7 @@ public final class StatsHistory {
     }
 
     /** The time since which a queue has not delivered a message. */
-    private record Still(long givenOut, long sinceNanos) {}
+    private record IdleSince(long delivered, long sinceNanos) {}
 
     private final RaftNode node;
     private final LongSupplier nanoTime;
@@ -45,13 +45,13 @@ public final class StatsHistory {
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private Map<String, Still> still = Map.of();
+    private Map<String, IdleSince> idle = Map.of();
 
     @GuardedBy("this")
-    private final Map<String, QueueHistory> courses = new HashMap<>();
+    private final Map<String, QueueHistory> queueHistories = new HashMap<>();
 
     @GuardedBy("this")
-    private int looks;
+    private int sampleCount;
 
     public StatsHistory(RaftNode node, LongSupplier nanoTime) {
         this.node = node;
@@ -59,29 +59,30 @@ public final class StatsHistory {
     }
 
     /** Records a sample. Call every {@link #INTERVAL_SECONDS} seconds. */
-    public void look() {
+    public void recordSample() {
         List<QueueStats> queues = node.queues();
         Sample now = sample(queues);
         synchronized (this) {
-            if (samples.size() == MOST_SAMPLES) {
+            if (samples.size() == MAX_SAMPLES) {
                 samples.removeFirst();
             }
             samples.add(now);
-            var next = new HashMap<String, Still>();
+            var next = new HashMap<String, IdleSince>();
             for (QueueStats queue : queues) {
-                long givenOut = givenOut(queue);
-                Still before = still.get(queue.name());
+                long delivered = delivered(queue);
+                IdleSince before = idle.get(queue.name());
                 next.put(
                         queue.name(),
-                        before != null && before.givenOut == givenOut
+                        before != null && before.delivered == delivered
                                 ? before
-                                : new Still(givenOut, nanoTime.getAsLong()));
+                                : new IdleSince(delivered, nanoTime.getAsLong()));
             }
-            still = next;
-            if (looks++ % (QueueHistory.SECONDS_BETWEEN / SECONDS_BETWEEN) == 0) {
-                courses.keySet().retainAll(next.keySet());
+            idle = next;
+            if (sampleCount++ % (QueueHistory.INTERVAL_SECONDS / INTERVAL_SECONDS) == 0) {
+                queueHistories.keySet().retainAll(next.keySet());
                 for (QueueStats queue : queues) {
-                    courses.computeIfAbsent(queue.name(), name -> new QueueHistory())
+                    queueHistories
+                            .computeIfAbsent(queue.name(), name -> new QueueHistory())
                             .add(now.at(), queue);
                 }
             }
@@ -108,7 +109,7 @@ public final class StatsHistory {
                 commits == null ? 0 : commits.seconds());
     }
 
-    private static long givenOut(QueueStats queue) {
+    private static long delivered(QueueStats queue) {
         return queue.acked() + queue.taken() + queue.redelivered() + queue.setAside() + queue.leased();
     }
 
@@ -119,14 +120,14 @@ public final class StatsHistory {
 
     /** Returns the samples of one queue, oldest first. */
     synchronized List<Sample> samples(String queue) {
-        QueueHistory course = courses.get(queue);
-        return course == null ? List.of() : course.samples();
+        QueueHistory history = queueHistories.get(queue);
+        return history == null ? List.of() : history.samples();
     }
 
     /** Returns how long the queue has not delivered a message, as observed by this server. */
-    synchronized Duration stillFor(QueueStats queue) {
-        Still known = still.get(queue.name());
-        return known == null || known.givenOut != givenOut(queue)
+    synchronized Duration idleTime(QueueStats queue) {
+        IdleSince known = idle.get(queue.name());
+        return known == null || known.delivered != delivered(queue)
                 ? Duration.ZERO
                 : Duration.ofNanos(nanoTime.getAsLong() - known.sinceNanos);
     }

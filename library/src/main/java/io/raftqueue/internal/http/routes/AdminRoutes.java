@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes for operators and their tools: members, liveness, readiness, metrics and snapshots. */
 record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl) {
-    private static final Duration SNAPSHOT_DEADLINE = Duration.ofMinutes(5);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
     void addTo(RestRoutes routes) {
@@ -36,15 +36,22 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
         routes.read("/members/{}", Permission.onAllQueues(BROWSE), this::member);
         routes.on("DELETE", "/members/{}", Permission.onAllQueues(ADMIN), this::remove);
         routes.on("POST", "/members/{}/lead", Permission.onAllQueues(ADMIN), this::lead);
-        routes.read("/livez", Permission.PUBLIC, call -> now(Response.text(200, "ok\n")), Route.Trait.ALWAYS_ADMITTED);
+        routes.read(
+                "/livez",
+                Permission.PUBLIC,
+                call -> completed(Response.text(200, "ok\n")),
+                Route.Trait.ALWAYS_ADMITTED);
         routes.read("/readyz", Permission.PUBLIC, this::readyz, Route.Trait.ALWAYS_ADMITTED);
         routes.read("/metrics", Permission.onAllQueues(BROWSE), this::metrics, Route.Trait.ALWAYS_ADMITTED);
         routes.on("POST", "/snapshot", Permission.onAllQueues(ADMIN), this::snapshot);
         routes.on("GET", "/backup", Permission.onAllQueues(ADMIN), new BackupRoute(node)::begin);
-        routes.read("/openapi.json", Permission.PUBLIC, call -> now(Response.of(200, Response.JSON, description())));
+        routes.read(
+                "/openapi.json",
+                Permission.PUBLIC,
+                call -> completed(Response.of(200, Response.JSON, openApiDocument())));
     }
 
-    private static byte[] description() {
+    private static byte[] openApiDocument() {
         try (InputStream file = AdminRoutes.class.getResourceAsStream("/io/raftqueue/http/openapi.json")) {
             return Objects.requireNonNull(file, "openapi.json is missing in the jar")
                     .readAllBytes();
@@ -59,17 +66,17 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
         json.append(",\"leader\":").append(nullable(status.leaderId()));
         json.append(",\"term\":").append(status.term()).append(",\"members\":[");
         json.append(status.members().stream().map(MemberJson::of).collect(Collectors.joining(",")));
-        return now(Response.json(200, json.append("]}")).with("Cache-Control", "no-store"));
+        return completed(Response.json(200, json.append("]}")).with("Cache-Control", "no-store"));
     }
 
     private CompletableFuture<Response> member(Call call) {
         String id = call.uri().path().get(1);
         for (MemberStatus member : node.status().members()) {
             if (member.id().equals(id)) {
-                return now(Response.json(200, MemberJson.of(member)).with("Cache-Control", "no-store"));
+                return completed(Response.json(200, MemberJson.of(member)).with("Cache-Control", "no-store"));
             }
         }
-        throw Problem.NOT_FOUND.refuse("there is no member " + Uri.shortened(id));
+        throw Problem.NOT_FOUND.reject("there is no member " + Uri.abbreviate(id));
     }
 
     private static String nullable(@Nullable String text) {
@@ -79,28 +86,28 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
     private CompletableFuture<Response> remove(Call call) {
         Duration timeout = TimeParameters.timeout(call, "force");
         boolean force = call.uri().flag("force");
-        return node.remove(call.uri().path().get(1), force, timeout).thenApply(nothing -> Response.empty(204));
+        return node.remove(call.uri().path().get(1), force, timeout).thenApply(unused -> Response.empty(204));
     }
 
     private CompletableFuture<Response> lead(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        return node.lead(call.uri().path().get(1), timeout).thenApply(nothing -> Response.empty(204));
+        return node.lead(call.uri().path().get(1), timeout).thenApply(unused -> Response.empty(204));
     }
 
     private CompletableFuture<Response> readyz(Call call) {
         NodeStatus status = node.status();
-        Response answer = readiness(status);
+        Response response = readiness(status);
         if (!call.principal().seesDetails()) {
-            answer = Response.text(answer.status(), answer.status() == 200 ? "ready\n" : "not ready\n")
+            response = Response.text(response.status(), response.status() == 200 ? "ready\n" : "not ready\n")
                     .with("Cache-Control", "no-store");
         }
         // A new node has no token yet. It joins at this address, using its certificate.
         for (MemberStatus member : status.members()) {
             if (member.self()) {
-                answer = answer.with("Raft-Address", member.raftAddress());
+                response = response.with("Raft-Address", member.raftAddress());
             }
         }
-        return now(answer);
+        return completed(response);
     }
 
     /**
@@ -131,26 +138,26 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
                 .with("Cache-Control", "no-store");
     }
 
-    private static void check(StringBuilder lines, String name, boolean good, String reason) {
-        lines.append(good ? "[+] " : "[-] ")
+    private static void check(StringBuilder lines, String name, boolean passed, String reason) {
+        lines.append(passed ? "[+] " : "[-] ")
                 .append(name)
-                .append(good ? " ok" : ": " + reason.replace('\n', ' '))
+                .append(passed ? " ok" : ": " + reason.replace('\n', ' '))
                 .append('\n');
     }
 
     private CompletableFuture<Response> metrics(Call call) {
         String text = new PrometheusExporter(
-                        node.status(), node.queues(), inFlight.answers(), accessControl.unprepared())
+                        node.status(), node.queues(), inFlight.responseCounts(), accessControl.insecureRequests())
                 .text();
-        return now(Response.of(200, PROMETHEUS, text.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
+        return completed(Response.of(200, PROMETHEUS, text.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
     }
 
     private CompletableFuture<Response> snapshot(Call call) {
-        call.within(SNAPSHOT_DEADLINE);
-        return node.snapshot().thenApply(nothing -> Response.empty(204));
+        call.setTimeout(SNAPSHOT_TIMEOUT);
+        return node.snapshot().thenApply(unused -> Response.empty(204));
     }
 
-    private static CompletableFuture<Response> now(Response answer) {
-        return CompletableFuture.completedFuture(answer);
+    private static CompletableFuture<Response> completed(Response response) {
+        return CompletableFuture.completedFuture(response);
     }
 }

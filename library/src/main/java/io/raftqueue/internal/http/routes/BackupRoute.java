@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 /** Serves {@code GET /backup}. The node writes the backup on a dedicated thread, as fast as the client reads it. */
 final class BackupRoute {
     /** The timeout for the first chunk, before which the node writes a snapshot. */
-    private static final Duration FIRST = Duration.ofMinutes(5);
+    private static final Duration FIRST_CHUNK_TIMEOUT = Duration.ofMinutes(5);
 
-    private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
+    private static final DateTimeFormatter FILE_NAME = DateTimeFormatter.ofPattern(
+                    "'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
             .withZone(ZoneOffset.UTC);
 
     private final RaftNode node;
@@ -32,17 +33,17 @@ final class BackupRoute {
     }
 
     CompletableFuture<Response> begin(Call call) {
-        call.within(FIRST);
+        call.setTimeout(FIRST_CHUNK_TIMEOUT);
         if (busy.getAndSet(true)) {
-            throw Problem.OVERLOADED.refuse(
+            throw Problem.OVERLOADED.reject(
                     "another backup of this node is in progress: retry when it has finished, or use " + "another node");
         }
         var stream = new Stream();
-        call.whenHungUp(true, stream::close);
+        call.onDisconnect(true, stream::close);
         CompletableFuture<byte[]> first = stream.next();
-        call.whenRefused(refusal -> {
+        call.onRevoke(rejection -> {
             stream.close();
-            first.completeExceptionally(refusal);
+            first.completeExceptionally(rejection);
         });
         var thread = new Thread(() -> write(stream), "raftqueue-backup");
         thread.setDaemon(true);
@@ -52,11 +53,11 @@ final class BackupRoute {
             busy.set(false);
             throw e;
         }
-        return first.thenApply(piece -> Response.of(200, "application/octet-stream", piece)
+        return first.thenApply(chunk -> Response.of(200, "application/octet-stream", chunk)
                 .with("Cache-Control", "no-store")
-                .with("Content-Disposition", "attachment; filename=\"" + NAME.format(Instant.now()) + "\"")
+                .with("Content-Disposition", "attachment; filename=\"" + FILE_NAME.format(Instant.now()) + "\"")
                 .followedBy(stream)
-                .orElse(stream::close));
+                .onUndelivered(stream::close));
     }
 
     private void write(Stream stream) {
@@ -75,11 +76,11 @@ final class BackupRoute {
      * Hands chunks from the backup thread to the I/O thread, which requests each one after it has sent the previous
      * one.
      */
-    private static final class Stream extends OutputStream implements Response.Rest {
+    private static final class Stream extends OutputStream implements Response.ChunkSource {
         private static final byte[] NOTHING = {};
 
         @GuardedBy("this")
-        private @Nullable CompletableFuture<byte[]> wanted;
+        private @Nullable CompletableFuture<byte[]> demand;
 
         @GuardedBy("this")
         private boolean closed;
@@ -87,7 +88,7 @@ final class BackupRoute {
         @Override
         public synchronized CompletableFuture<byte[]> next() {
             var next = new CompletableFuture<byte[]>();
-            wanted = next;
+            demand = next;
             notifyAll();
             return next;
         }
@@ -100,34 +101,34 @@ final class BackupRoute {
         @Override
         public void write(byte[] bytes, int from, int length) throws IOException {
             if (length > 0) {
-                awaitWish().complete(Arrays.copyOfRange(bytes, from, from + length));
+                awaitDemand().complete(Arrays.copyOfRange(bytes, from, from + length));
             }
         }
 
-        private synchronized CompletableFuture<byte[]> awaitWish() throws IOException {
+        private synchronized CompletableFuture<byte[]> awaitDemand() throws IOException {
             try {
-                while (wanted == null && !closed) {
+                while (demand == null && !closed) {
                     wait();
                 }
             } catch (InterruptedException e) {
                 throw new IOException(e);
             }
-            CompletableFuture<byte[]> wish = wanted;
-            if (closed || wish == null) {
+            CompletableFuture<byte[]> requested = demand;
+            if (closed || requested == null) {
                 throw new IOException("the client has disconnected");
             }
-            wanted = null;
-            return wish;
+            demand = null;
+            return requested;
         }
 
         void end(@Nullable Throwable failure) {
             try {
                 if (failure == null) {
-                    awaitWish().complete(NOTHING);
+                    awaitDemand().complete(NOTHING);
                 } else {
-                    awaitWish().completeExceptionally(failure);
+                    awaitDemand().completeExceptionally(failure);
                 }
-            } catch (IOException gone) {
+            } catch (IOException disconnected) {
                 // The client has disconnected, so there is no one to notify.
             }
         }

@@ -28,17 +28,17 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     /** The offset of the first element. */
     private final int from;
 
-    private final boolean ofPayloads;
+    private final boolean payloadsOnly;
     private final int size;
     private SendOptions options = SendOptions.none();
 
-    private BatchJson(byte[] json, int from, boolean ofPayloads) {
+    private BatchJson(byte[] json, int from, boolean payloadsOnly) {
         this.json = json;
         this.from = from;
-        this.ofPayloads = ofPayloads;
+        this.payloadsOnly = payloadsOnly;
         int count = 0;
         for (var parts = new JsonSplitter(json, from); parts.next(); count++) {
-            MessageJson.checkNumber(count);
+            MessageJson.checkCount(count);
         }
         this.size = count;
     }
@@ -49,12 +49,12 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     static BatchJson of(byte[] body) {
         try {
             if (!Json.isJson(body)) {
-                throw new IOException(Json.oddity(body));
+                throw new IOException(Json.whyUnreadable(body));
             }
             Json.compactInPlace(body);
             return body[0] == '[' ? new BatchJson(body, 1, true) : new BatchJson(body, elements(body), false);
         } catch (IOException e) {
-            throw refusal(e);
+            throw rejection(e);
         }
     }
 
@@ -70,8 +70,8 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
         throw new IOException("it must be an object with an array \"" + NAME + "\" and nothing else");
     }
 
-    private static Problem.Refusal refusal(IOException e) {
-        return SendJson.refusal(NAME, e);
+    private static Problem.Rejection rejection(IOException e) {
+        return SendJson.rejection(NAME, e);
     }
 
     /** Returns the options of the most recently parsed message. */
@@ -82,7 +82,7 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     /** Returns how the body was interpreted. */
     ReadAsHeader readAs() {
         var first = new JsonSplitter(json, from);
-        return !ofPayloads
+        return !payloadsOnly
                 ? ReadAsHeader.messages()
                 : ReadAsHeader.payloads(first.next() ? Arrays.copyOfRange(json, first.begin, first.end) : null);
     }
@@ -115,15 +115,15 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     }
 
     private EncodedMessage message(int number, byte[] element) {
-        if (ofPayloads) {
+        if (payloadsOnly) {
             return SendJson.message(element, Response.JSON);
         }
         try {
-            SendJson.Sending sending = SendJson.sending(number, element, false);
+            SendJson.Outgoing sending = SendJson.parseOutgoing(number, element, false);
             options = sending.options();
             return sending.message();
         } catch (IOException e) {
-            throw refusal(e);
+            throw rejection(e);
         }
     }
 }

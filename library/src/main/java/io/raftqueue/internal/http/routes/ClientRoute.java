@@ -17,9 +17,9 @@ import java.util.concurrent.CompletionException;
 
 /** Serves {@code POST /client}, the endpoint for all requests of {@link io.raftqueue.RaftQueueClient}. */
 record ClientRoute(RaftNode node, AccessControl accessControl) {
-    private static final int MOST_BYTES = 32 << 20;
-    private static final Duration USUAL = Duration.ofSeconds(15);
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(75);
+    private static final int MAX_BODY_BYTES = 32 << 20;
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(75);
 
     /** One copy for the messages, and one for the serialized response. */
     private static final int COPIES = 2;
@@ -28,38 +28,43 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
 
     void addTo(RestRoutes routes) {
         // Each command in the body needs its own role.
-        routes.on("POST", "/client", Permission.AUTHENTICATED, Math.max(MOST_BYTES, routes.bodyLimit()), this::answer);
+        routes.on(
+                "POST",
+                "/client",
+                Permission.AUTHENTICATED,
+                Math.max(MAX_BODY_BYTES, routes.bodyLimit()),
+                this::handle);
     }
 
-    private CompletableFuture<Response> answer(Call call) {
+    private CompletableFuture<Response> handle(Call call) {
         ClientService service = NodeInternals.of(node).clientService();
         if (service == null) {
-            throw Problem.NOT_FOUND.refuse("this node does not serve Java clients");
+            throw Problem.NOT_FOUND.reject("this node does not serve Java clients");
         }
         ClientRequest request = ClientRequest.decode(call.takeBody());
-        boolean waits = request instanceof ClientRequest.Await;
-        if (waits) {
-            call.waits();
+        boolean longPoll = request instanceof ClientRequest.Await;
+        if (longPoll) {
+            call.markLongPoll();
         }
-        call.within(waits ? LONGEST_WAIT : USUAL);
+        call.setTimeout(longPoll ? LONG_POLL_TIMEOUT : DEFAULT_TIMEOUT);
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
-        call.responseMemory().expect(COPIES * service.likelyBytes(request));
-        List<String> ofOperators = ClientService.ofOperators(request);
-        CompletableFuture<byte[]> answer =
-                service.answer(request, (role, queue) -> call.principal().may(role, queue));
-        if (waits) {
-            Runnable end = () -> answer.cancel(false);
-            call.whenHungUp(true, end);
-            call.whenClosing(end);
-            call.whenRefused(refusal -> end.run());
+        call.responseMemory().expect(COPIES * service.estimateBytes(request));
+        List<String> adminActions = ClientService.adminCommands(request);
+        CompletableFuture<byte[]> response =
+                service.respond(request, (role, queue) -> call.principal().may(role, queue));
+        if (longPoll) {
+            Runnable end = () -> response.cancel(false);
+            call.onDisconnect(true, end);
+            call.onShutdown(end);
+            call.onRevoke(rejection -> end.run());
         }
-        return answer.handle((bytes, failure) -> {
+        return response.handle((bytes, failure) -> {
             if (failure != null && isCancelled(failure)) {
-                throw Problem.CLOSING.refuse("the wait was interrupted: use another node");
+                throw Problem.CLOSING.reject("the wait was interrupted: use another node");
             } else if (failure != null) {
                 throw new CompletionException(failure);
             }
-            ofOperators.forEach(what -> accessControl.did(call, what));
+            adminActions.forEach(action -> accessControl.auditAction(call, action));
             return Response.of(200, BYTES, bytes);
         });
     }

@@ -48,13 +48,13 @@ public final class CommentRoutes {
     private final RaftNode node;
     private final RaftQueue<EncodedMessage> queue;
     private final AccessControl accessControl;
-    private final Function<Call, String> ownUrl;
+    private final Function<Call, String> baseUrl;
 
-    CommentRoutes(RaftNode node, AccessControl accessControl, Function<Call, String> ownUrl) {
+    CommentRoutes(RaftNode node, AccessControl accessControl, Function<Call, String> baseUrl) {
         this.node = node;
         this.accessControl = accessControl;
         this.queue = node.queue(QUEUE, PayloadCodec.raw());
-        this.ownUrl = ownUrl;
+        this.baseUrl = baseUrl;
     }
 
     void addTo(RestRoutes routes) {
@@ -63,31 +63,31 @@ public final class CommentRoutes {
         routes.on("GET", "/receive", Permission.onQueue(RECEIVE, QUEUE), this::receive, Route.Trait.UNSAFE_GET);
         routes.read("/stats", Permission.onAllQueues(BROWSE), this::stats, Route.Trait.ALWAYS_ADMITTED);
         routes.on("POST", "/join", Permission.onAllQueues(ADMIN), this::join);
-        routes.read("/", Permission.onAllQueues(BROWSE), this::front);
+        routes.read("/", Permission.onAllQueues(BROWSE), this::index);
         // HAProxy's default health check.
-        routes.on("OPTIONS", "/", Permission.PUBLIC, this::front, Route.Trait.UNLISTED);
+        routes.on("OPTIONS", "/", Permission.PUBLIC, this::index, Route.Trait.UNLISTED);
     }
 
     private CompletableFuture<Response> send(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Unsupported.refuseIdempotencyKey(call);
+        Unsupported.rejectIdempotencyKey(call);
         Comment comment;
         try {
             comment = Comment.parse(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.refuse("the body is not a comment: " + Json.complaint(e));
+            throw Problem.MALFORMED.reject("the body is not a comment: " + Json.errorMessage(e));
         }
         return NumberedRequest.of(call, node, queue.withTimeout(timeout))
                 .sendAsync(SendJson.message(comment.toJson(), Response.JSON))
                 .thenApply(id -> ReadAsHeader.comment(comment.dropped())
-                        .on(Response.empty(201).with("Message-Id", Long.toString(id))));
+                        .addTo(Response.empty(201).with("Message-Id", Long.toString(id))));
     }
 
     private CompletableFuture<Response> receive(Call call) {
         Duration timeout = TimeParameters.timeout(call, "wait");
-        Duration wait = TimeParameters.waiting(call);
-        Unsupported.refuseIdempotencyKey(call);
-        call.within(timeout.plus(wait));
+        Duration wait = TimeParameters.waitTime(call);
+        Unsupported.rejectIdempotencyKey(call);
+        call.setTimeout(timeout.plus(wait));
         return new Receiver<>(
                         call,
                         node,
@@ -98,7 +98,7 @@ public final class CommentRoutes {
                         (queue, max, time) -> queue.pollAsync(max, time),
                         TakenMessages::putBack)
                 .take(wait)
-                .thenApply(taken -> Receiver.answer(
+                .thenApply(taken -> Receiver.respond(
                         call,
                         taken,
                         messages -> messages.isEmpty() ? EMPTY_QUEUE : data(messages.get(0), call.responseMemory())));
@@ -108,7 +108,7 @@ public final class CommentRoutes {
         var out = new ResponseBuffer(memory::take);
         out.write("{\"Data\":");
         if (MessageJson.Form.of(message.contentType(), message.payload()) == MessageJson.Form.JSON) {
-            Json.compact(JsonSanitizer.mended(message.payload()), out::write);
+            Json.compact(JsonSanitizer.sanitize(message.payload()), out::write);
         } else {
             out.write("{\"contentType\":" + Json.quote(message.contentType()) + ",\"payloadBase64\":");
             MessageJson.base64(message.payload(), out);
@@ -134,49 +134,49 @@ public final class CommentRoutes {
 
     private CompletableFuture<Response> join(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Newcomer newcomer;
+        JoinRequest request;
         try {
-            newcomer = newcomer(call.body());
+            request = parseJoin(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.refuse("the body is not {\"id\":…,\"address\":…}: " + Json.complaint(e));
+            throw Problem.MALFORMED.reject("the body is not {\"id\":…,\"address\":…}: " + Json.errorMessage(e));
         } catch (IllegalArgumentException e) {
-            throw Problem.MALFORMED.refuse(String.valueOf(e.getMessage()));
+            throw Problem.MALFORMED.reject(String.valueOf(e.getMessage()));
         }
-        return node.join(newcomer.id(), newcomer.address(), timeout)
+        return node.join(request.id(), request.address(), timeout)
                 .thenApply(outcome -> outcome == JoinOutcome.VOTER
                         ? Response.empty(201)
-                        : Response.empty(202).with("Location", "/members/" + newcomer.id()));
+                        : Response.empty(202).with("Location", "/members/" + request.id()));
     }
 
-    private record Newcomer(String id, String address) {}
+    private record JoinRequest(String id, String address) {}
 
-    private static Newcomer newcomer(byte[] body) throws IOException {
-        var given = new HashMap<String, String>();
+    private static JoinRequest parseJoin(byte[] body) throws IOException {
+        var fields = new HashMap<String, String>();
         Json.object(body, (name, value) -> {
             boolean known = name.equals("id") || name.equals("address");
-            if (!known || given.containsKey(name)) {
-                throw new IOException("key " + Uri.shortened(name) + (known ? " appears twice" : " is unknown"));
+            if (!known || fields.containsKey(name)) {
+                throw new IOException("key " + Uri.abbreviate(name) + (known ? " appears twice" : " is unknown"));
             }
-            given.put(name, Json.text(name, value));
+            fields.put(name, Json.text(name, value));
         });
-        String id = given.get("id");
-        String address = given.get("address");
+        String id = fields.get("id");
+        String address = fields.get("address");
         if (id == null || address == null) {
             throw new IOException("key " + (id == null ? "id" : "address") + " is missing");
         }
         Name.checkedNodeId(id);
-        HostPort.parse("address", address, HostPort.Use.TO_REACH);
-        return new Newcomer(id, address);
+        HostPort.parse("address", address, HostPort.Use.CONNECT);
+        return new JoinRequest(id, address);
     }
 
-    private CompletableFuture<Response> front(Call call) {
+    private CompletableFuture<Response> index(Call call) {
         if (!call.principal().seesDetails()) {
             return CompletableFuture.completedFuture(Response.text(200, "ok\n")); // for HAProxy's OPTIONS health check
         }
         NodeStatus status = node.status();
-        String url = ownUrl.apply(call);
+        String url = baseUrl.apply(call);
         String curl = "curl" + (call.isSecure() ? " --cacert certs/ca.pem" : "")
-                + (call.principal().free() ? "" : " -H \"Authorization: Bearer $TOKEN\"");
+                + (call.principal().unrestricted() ? "" : " -H \"Authorization: Bearer $TOKEN\"");
         String leader = status.leaderId() == null
                 ? "none known"
                 : status.leaderId()

@@ -43,12 +43,12 @@ import org.jspecify.annotations.Nullable;
 /** The routes for leases, receipts and dead letters. */
 record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     private static final int ACK_BYTES = 16 << 20;
-    private static final int MOST_RECEIPTS = 1_000;
+    private static final int MAX_RECEIPTS = 1_000;
 
     /**
      * How long to wait for a leader to release messages that did not reach their client: the maximum lease duration.
      */
-    private static final Duration RELEASE_TIMEOUT = TimeLimits.LONGEST_LEASE;
+    private static final Duration RELEASE_TIMEOUT = TimeLimits.MAX_LEASE;
 
     void addTo(RestRoutes routes) {
         routes.on("POST", "/queues/{}/lease", Permission.onQueueInPath(RECEIVE), this::lease);
@@ -59,10 +59,10 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 Permission.onQueueInPath(RECEIVE),
                 Math.max(ACK_BYTES, routes.bodyLimit()),
                 this::ack);
-        settles(routes, "nack", DeliveryRoutes::nack, "delay", "error");
-        settles(routes, "release", call -> Settlement.release());
-        settles(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
-        settles(routes, "extend", DeliveryRoutes::extend, "lease");
+        addSettleRoute(routes, "nack", DeliveryRoutes::nack, "delay", "error");
+        addSettleRoute(routes, "release", call -> Settlement.release());
+        addSettleRoute(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
+        addSettleRoute(routes, "extend", DeliveryRoutes::extend, "lease");
         routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(RECEIVE), this::ackAll);
         routes.numbered("POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(ADMIN), this::requeue);
         routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(ADMIN), this::delete);
@@ -70,8 +70,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private CompletableFuture<Response> lease(Call call) {
         Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease");
-        Duration lease =
-                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
+        Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
         return queues.<Deliveries<EncodedMessage>>receive(
                         call,
                         timeout,
@@ -79,7 +78,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                                 lease.isZero() ? queue.leaseAsync(max, time) : queue.leaseAsync(max, time, lease),
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),
                         leased -> leased.all().isEmpty())
-                .thenApply(leased -> leased(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()));
+                .thenApply(leased -> leaseResponse(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()));
     }
 
     private static CompletableFuture<?> release(
@@ -100,37 +99,38 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         var unused = queue.settleAsync(receipts, Settlement.release()).whenComplete((stale, failure) -> {
             if (failure == null) {
                 done.complete(stale);
-            } else if (mayPass(failure instanceof CompletionException ? failure.getCause() : failure)) {
-                call.later(() -> release(call, queue, receipts, done));
+            } else if (isTransient(failure instanceof CompletionException ? failure.getCause() : failure)) {
+                call.runLater(() -> release(call, queue, receipts, done));
             } else {
                 done.completeExceptionally(failure);
             }
         });
     }
 
-    private static boolean mayPass(@Nullable Throwable failure) {
-        return failure instanceof RaftQueueException known
-                && known.retry() != RaftQueueException.Retry.USELESS
-                && !(known instanceof ClosedException || known instanceof NodeFailedException);
+    private static boolean isTransient(@Nullable Throwable failure) {
+        return failure instanceof RaftQueueException queueException
+                && queueException.retry() != RaftQueueException.Retry.USELESS
+                && !(queueException instanceof ClosedException || queueException instanceof NodeFailedException);
     }
 
     /**
      * Builds the response. Messages that do not reach the client are released, so that others can receive them
      * immediately.
      */
-    private static Response leased(Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
+    private static Response leaseResponse(
+            Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
         if (leased.isEmpty()) {
             return Response.empty(204);
         }
         List<EncodedMessage> messages = leased.stream().map(Delivery::payload).toList();
-        return Receiver.answer(call, messages, () -> release(call, queue, leased), all -> {
-            Response answer = MessageJson.list(
+        return Receiver.respond(call, messages, () -> release(call, queue, leased), all -> {
+            Response response = MessageJson.list(
                     all,
-                    at -> ",\"receipt\":\"" + leased.get(at).receipt() + "\",\"deliveryCount\":"
-                            + leased.get(at).deliveryCount(),
+                    index -> ",\"receipt\":\"" + leased.get(index).receipt() + "\",\"deliveryCount\":"
+                            + leased.get(index).deliveryCount(),
                     call.responseMemory()::take);
-            call.responseMemory().shrinkTo(answer.length());
-            return answer;
+            call.responseMemory().shrinkTo(response.length());
+            return response;
         });
     }
 
@@ -140,54 +140,56 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
      */
     private CompletableFuture<Response> ack(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        if (Json.saysNothing(call.body())) {
+        if (Json.isEmptyBody(call.body())) {
             return settle(call, timeout, Settlement.ack());
         }
-        List<SendJson.Sending> sendings = SendJson.sends(call.body());
-        sendings.forEach(each -> call.principal().check(ClientRole.SEND, String.valueOf(each.queue())));
+        List<SendJson.Outgoing> outgoing = SendJson.sends(call.body());
+        outgoing.forEach(item -> call.principal().check(ClientRole.SEND, String.valueOf(item.queue())));
         String receipt = call.uri().path().get(3);
         return queues.queue(call, timeout)
                 .ackAsync(receipt, sends -> {
-                    for (SendJson.Sending each : sendings) {
+                    for (SendJson.Outgoing item : outgoing) {
                         sends.send(
-                                node.queue(QueueRoutes.checked(String.valueOf(each.queue())), PayloadCodec.raw()),
-                                each.message(),
-                                each.options());
+                                node.queue(QueueRoutes.validateName(String.valueOf(item.queue())), PayloadCodec.raw()),
+                                item.message(),
+                                item.options());
                     }
                 })
                 .thenApply(ids -> Response.json(200, QueueRoutes.ids(ids)));
     }
 
-    private void settles(RestRoutes routes, String verb, Function<Call, Settlement> how, String... parameters) {
+    private void addSettleRoute(
+            RestRoutes routes, String verb, Function<Call, Settlement> settlement, String... parameters) {
         routes.numbered("POST", "/queues/{}/deliveries/{}/" + verb, Permission.onQueueInPath(RECEIVE), call -> {
             Duration timeout = TimeParameters.timeout(call, parameters);
-            Unsupported.refuseBody(call);
-            return settle(call, timeout, how.apply(call));
+            Unsupported.rejectBody(call);
+            return settle(call, timeout, settlement.apply(call));
         });
     }
 
-    private CompletableFuture<Response> settle(Call call, Duration timeout, Settlement how) {
+    private CompletableFuture<Response> settle(Call call, Duration timeout, Settlement settlement) {
         String receipt = call.uri().path().get(3);
-        return queues.queue(call, timeout).settleAsync(List.of(receipt), how).thenApply(stale -> {
-            if (!stale.isEmpty()) {
-                throw Problem.STALE.refuse(
-                        "nothing was done: the message was delivered again, became a dead letter or was "
-                                + "removed in the meantime, or it belongs to another queue");
-            }
-            return Response.empty(204);
-        });
+        return queues.queue(call, timeout)
+                .settleAsync(List.of(receipt), settlement)
+                .thenApply(stale -> {
+                    if (!stale.isEmpty()) {
+                        throw Problem.STALE.reject(
+                                "nothing was done: the message was delivered again, became a dead letter or was "
+                                        + "removed in the meantime, or it belongs to another queue");
+                    }
+                    return Response.empty(204);
+                });
     }
 
     private static Settlement nack(Call call) {
-        Duration delay = call.uri()
-                .duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, TimeLimits.LONGEST_DELAY.plusDays(1));
+        Duration delay =
+                call.uri().duration("delay", Duration.ZERO, TimeLimits.MAX_DELAY, TimeLimits.MAX_DELAY.plusDays(1));
         String error = call.uri().parameter("error");
-        return delay.compareTo(TimeLimits.LONGEST_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
+        return delay.compareTo(TimeLimits.MAX_DELAY) > 0 ? Settlement.nack(error) : Settlement.nack(delay, error);
     }
 
     private static Settlement extend(Call call) {
-        Duration lease =
-                call.uri().duration("lease", TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE, Duration.ZERO);
+        Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
         return lease.isZero() ? new Settlement(Settlement.Kind.EXTEND, null, null) : Settlement.extend(lease);
     }
 
@@ -197,8 +199,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         try {
             receipts = receipts(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.refuse(
-                    "the body is not a list of receipts, {\"receipts\":[\"…\"]}: " + Json.complaint(e));
+            throw Problem.MALFORMED.reject(
+                    "the body is not a list of receipts, {\"receipts\":[\"…\"]}: " + Json.errorMessage(e));
         }
         return queues.queue(call, timeout)
                 .settleAsync(receipts, Settlement.ack())
@@ -224,8 +226,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 throw new IOException("it has no array \"receipts\"");
             }
             while (parser.nextToken() != JsonToken.END_ARRAY) {
-                if (parser.currentToken() != JsonToken.VALUE_STRING || receipts.size() == MOST_RECEIPTS) {
-                    throw new IOException("it must have 1 to " + MOST_RECEIPTS + " strings");
+                if (parser.currentToken() != JsonToken.VALUE_STRING || receipts.size() == MAX_RECEIPTS) {
+                    throw new IOException("it must have 1 to " + MAX_RECEIPTS + " strings");
                 }
                 receipts.add(parser.getText());
             }
@@ -242,14 +244,14 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         long id = call.uri().id("id");
         int max = call.uri().number("max", 1, Integer.MAX_VALUE / 10, 0);
         if ((id == 0) == (max == 0)) {
-            throw Problem.MALFORMED.refuse("specify the messages: ?id=12 for one, or ?max=1000 for the first ones");
+            throw Problem.MALFORMED.reject("specify the messages: ?id=12 for one, or ?max=1000 for the first ones");
         }
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
-        return queues.inTurn(queue, timeout, inTime -> {
-            DeadLetters<EncodedMessage> dead = inTime.deadLetters();
+        return queues.runBlocking(queue, timeout, timed -> {
+            DeadLetters<EncodedMessage> dead = timed.deadLetters();
             int requeued = id == 0 ? dead.requeueFirst(max) : dead.requeue(id) ? 1 : 0;
-            if (requeued == 0 && !NumberedRequest.is(call) && node.queueStats(queue.name()) == null) {
-                throw QueueRoutes.unknown(queue.name());
+            if (requeued == 0 && !NumberedRequest.isNumbered(call) && node.queueStats(queue.name()) == null) {
+                throw QueueRoutes.noSuchQueue(queue.name());
             }
             return Response.json(200, "{\"requeued\":" + requeued + "}");
         });
@@ -257,18 +259,19 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private CompletableFuture<Response> delete(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Unsupported.refuseConditions(call);
+        Unsupported.rejectConditions(call);
         long id = Uri.id("id", call.uri().path().get(3));
         RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
-        return queues.inTurn(queue, timeout, inTime -> {
-            while (!inTime.delete(id)) {
-                List<MessageStatus<EncodedMessage>> there =
-                        NumberedRequest.is(call) ? List.of() : inTime.inspect(EnumSet.allOf(MessageState.class), id, 1);
-                if (there.isEmpty() || there.get(0).message().id() != id) {
-                    throw Problem.NOT_FOUND.refuse("there is no message " + id + " in queue " + queue.name());
-                } else if (there.get(0).state() == MessageState.LEASED) {
-                    throw Problem.LEASED.refuse("message " + id + " is leased until "
-                            + there.get(0).until() + ": delete it after the lease has ended");
+        return queues.runBlocking(queue, timeout, timed -> {
+            while (!timed.delete(id)) {
+                List<MessageStatus<EncodedMessage>> found = NumberedRequest.isNumbered(call)
+                        ? List.of()
+                        : timed.inspect(EnumSet.allOf(MessageState.class), id, 1);
+                if (found.isEmpty() || found.get(0).message().id() != id) {
+                    throw Problem.NOT_FOUND.reject("there is no message " + id + " in queue " + queue.name());
+                } else if (found.get(0).state() == MessageState.LEASED) {
+                    throw Problem.LEASED.reject("message " + id + " is leased until "
+                            + found.get(0).until() + ": delete it after the lease has ended");
                 } // otherwise its lease has just ended, so retry
             }
             return Response.empty(204);
@@ -277,28 +280,28 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     /** Parses the {@code state} parameter; the default is all states except dead. */
     static Set<MessageState> states(Call call) {
-        String given = call.uri().parameter("state");
-        if (given == null) {
+        String raw = call.uri().parameter("state");
+        if (raw == null) {
             return EnumSet.complementOf(EnumSet.of(MessageState.DEAD));
         }
         for (MessageState state : MessageState.values()) {
-            if (name(state).equals(given)) {
+            if (name(state).equals(raw)) {
                 return EnumSet.of(state);
             }
         }
-        throw Problem.MALFORMED.refuse(
-                "state is " + Uri.shortened(given) + ": it must be ready, leased, delayed or dead");
+        throw Problem.MALFORMED.reject(
+                "state is " + Uri.abbreviate(raw) + ": it must be ready, leased, delayed or dead");
     }
 
-    private static String name(Enum<?> what) {
-        return what.name().toLowerCase(Locale.ROOT);
+    private static String name(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
     }
 
     /** Returns the response for browsed messages. */
-    static Response shown(List<MessageStatus<EncodedMessage>> messages, ResponseMemory memory) {
+    static Response browseResponse(List<MessageStatus<EncodedMessage>> messages, ResponseMemory memory) {
         return MessageJson.list(
-                messages.stream().map(each -> each.message().payload()).toList(),
-                at -> status(messages.get(at)),
+                messages.stream().map(item -> item.message().payload()).toList(),
+                index -> status(messages.get(index)),
                 memory::take);
     }
 

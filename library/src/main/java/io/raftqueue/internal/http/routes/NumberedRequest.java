@@ -33,16 +33,16 @@ final class NumberedRequest {
         if (session == null && request == null) {
             return queue;
         } else if (session == null || !NAME.matcher(session).matches()) {
-            throw Problem.MALFORMED.refuse(
+            throw Problem.MALFORMED.reject(
                     "header " + SESSION + " must be a unique name, such as a random UUID: 16 to 128 printable "
                             + "characters without spaces");
         } else if (request == null || !NUMBER.matcher(request).matches()) {
-            throw Problem.MALFORMED.refuse(
+            throw Problem.MALFORMED.reject(
                     "header " + REQUEST + " must be the sequence number of the request in its session, starting at 1");
         }
-        RaftQueue<T> numbered = NodeInternals.of(node).numbered(queue, number(session), Long.parseLong(request));
+        RaftQueue<T> numbered = NodeInternals.of(node).numbered(queue, sessionId(session), Long.parseLong(request));
         if (numbered == null) {
-            throw Problem.MALFORMED.refuse("this node does not support numbered requests: leave " + SESSION + " out");
+            throw Problem.MALFORMED.reject("this node does not support numbered requests: leave " + SESSION + " out");
         }
         return numbered;
     }
@@ -51,20 +51,20 @@ final class NumberedRequest {
      * Whether the request is numbered. If so, only the state machine's result counts: the queue may have changed since
      * the first attempt.
      */
-    static boolean is(Call call) {
+    static boolean isNumbered(Call call) {
         return call.header(SESSION) != null || call.header(REQUEST) != null;
     }
 
     /** Rejects the request if it is numbered, because its client would rely on deduplication and retry it. */
-    static void refuse(Call call) {
-        if (is(call)) {
-            throw Problem.MALFORMED.refuse("this request cannot be numbered, and nothing was done: leave " + SESSION
+    static void rejectIfNumbered(Call call) {
+        if (isNumbered(call)) {
+            throw Problem.MALFORMED.reject("this request cannot be numbered, and nothing was done: leave " + SESSION
                     + " and " + REQUEST + " out; they are for requests that send, settle, requeue or delete messages");
         }
     }
 
     /** Hashes a session name to the numeric id that the state machine uses. */
-    private static long number(String session) {
+    private static long sessionId(String session) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(session.getBytes(StandardCharsets.UTF_8));
             return 1 + (ByteBuffer.wrap(hash).getLong() >>> 2);

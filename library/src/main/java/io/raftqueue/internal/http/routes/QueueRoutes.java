@@ -49,10 +49,10 @@ import java.util.stream.Collectors;
 record QueueRoutes(RaftNode node, Executor blocking) {
     static final Pattern CONTENT_TYPE = Pattern.compile("[\\x21-\\x7e][\\x20-\\x7e]{0,254}");
     private static final int BATCH_BYTES = 16 << 20;
-    private static final int MOST_AT_ONCE = 100;
+    private static final int MAX_MESSAGES = 100;
 
     /** The maximum total payload bytes of a response, unless it has only one message. */
-    static final long ANSWER_BYTES = 4 << 20;
+    static final long MAX_RESPONSE_BYTES = 4 << 20;
 
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onSomeQueue(BROWSE), this::list);
@@ -73,19 +73,19 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     static String name(Call call) {
-        return checked(call.uri().path().get(1));
+        return validateName(call.uri().path().get(1));
     }
 
     /** Validates a queue name from a client, and rejects names that cannot appear in a path. */
-    static String checked(String name) {
+    static String validateName(String name) {
         if (name.equals(".") || name.equals("..")) {
-            throw Problem.MALFORMED.refuse("queue name " + Uri.shortened(name)
+            throw Problem.MALFORMED.reject("queue name " + Uri.abbreviate(name)
                     + " is not usable: clients and proxies treat it as a relative path");
         }
         try {
             return Name.checked("queue name", name);
         } catch (IllegalArgumentException e) {
-            throw Problem.MALFORMED.refuse(String.valueOf(e.getMessage()));
+            throw Problem.MALFORMED.reject(String.valueOf(e.getMessage()));
         }
     }
 
@@ -94,38 +94,38 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                 call, node, node.queue(name(call), PayloadCodec.raw()).withTimeout(timeout));
     }
 
-    static Problem.Refusal unknown(String queue) {
-        return Problem.NOT_FOUND.refuse("there is no queue " + queue + ": the first send, or PUT, creates it");
+    static Problem.Rejection noSuchQueue(String queue) {
+        return Problem.NOT_FOUND.reject("there is no queue " + queue + ": the first send, or PUT, creates it");
     }
 
     private CompletableFuture<Response> send(Call call) {
         Duration timeout = TimeParameters.timeout(call, "group", "delay", "ttl");
         SendOptions options = SendJson.options(call);
-        String given = call.header("Content-Type");
-        if (given != null && !CONTENT_TYPE.matcher(given).matches()) {
-            throw Problem.MALFORMED.refuse(
-                    "Content-Type is " + Uri.shortened(given) + ": it must be at most 255 printable ASCII characters");
+        String declaredType = call.header("Content-Type");
+        if (declaredType != null && !CONTENT_TYPE.matcher(declaredType).matches()) {
+            throw Problem.MALFORMED.reject("Content-Type is " + Uri.abbreviate(declaredType)
+                    + ": it must be at most 255 printable ASCII characters");
         }
-        String contentType = MessageJson.contentType(given, call.body());
+        String contentType = MessageJson.contentType(declaredType, call.body());
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
         return NodeInternals.of(node)
                 .withInlineCallbacks(queue(call, timeout))
                 .sendAsync(SendJson.message(call.body(), contentType), options)
-                .thenApply(id ->
-                        readAs.on(Response.json(201, "{\"id\":\"" + id + "\"}").with("Message-Id", Long.toString(id))));
+                .thenApply(id -> readAs.addTo(
+                        Response.json(201, "{\"id\":\"" + id + "\"}").with("Message-Id", Long.toString(id))));
     }
 
     private CompletableFuture<Response> sendAll(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Unsupported.refuseIdempotencyKey(call);
+        Unsupported.rejectIdempotencyKey(call);
         BatchJson batch = BatchJson.of(call.takeBody());
-        if (batch.isEmpty() && NumberedRequest.is(call)) {
-            throw Problem.MALFORMED.refuse("an empty batch cannot be numbered: it would not reach the cluster");
+        if (batch.isEmpty() && NumberedRequest.isNumbered(call)) {
+            throw Problem.MALFORMED.reject("an empty batch cannot be numbered: it would not reach the cluster");
         }
         ReadAsHeader readAs = batch.readAs();
         return queue(call, timeout)
                 .sendAllAsync(batch, message -> batch.options())
-                .thenApply(ids -> readAs.on(Response.json(201, ids(ids))));
+                .thenApply(ids -> readAs.addTo(Response.json(201, ids(ids))));
     }
 
     static StringBuilder ids(List<Long> ids) {
@@ -145,53 +145,53 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                         (queue, max, time) -> queue.pollAsync(max, time),
                         TakenMessages::putBack,
                         taken -> taken.messages().isEmpty())
-                .thenApply(taken -> Receiver.answer(
+                .thenApply(taken -> Receiver.respond(
                         call,
                         taken,
                         messages -> messages.isEmpty()
                                 ? Response.empty(204)
-                                : MessageJson.list(messages, at -> "", call.responseMemory()::take)));
+                                : MessageJson.list(messages, index -> "", call.responseMemory()::take)));
     }
 
     /** Receives up to {@code ?max=} messages, and waits up to {@code ?wait=} for the first. */
     <B> CompletableFuture<B> receive(
             Call call,
             Duration timeout,
-            Receiver.Asking<B> asking,
-            Receiver.GivingBack<B> givingBack,
+            Receiver.Fetcher<B> fetcher,
+            Receiver.Returner<B> returner,
             Predicate<B> isEmpty) {
-        Duration wait = TimeParameters.waiting(call);
-        int max = call.uri().number("max", 1, MOST_AT_ONCE, 1);
-        Unsupported.refuseIdempotencyKey(call);
-        Unsupported.refuseBody(call);
+        Duration wait = TimeParameters.waitTime(call);
+        int max = call.uri().number("max", 1, MAX_MESSAGES, 1);
+        Unsupported.rejectIdempotencyKey(call);
+        Unsupported.rejectBody(call);
         String name = name(call);
         // The queue is polled twice, with the wait in between.
-        call.within(timeout.multipliedBy(2).plus(wait));
-        var receiver = new Receiver<>(call, node, name, max, timeout, wait, asking, givingBack);
+        call.setTimeout(timeout.multipliedBy(2).plus(wait));
+        var receiver = new Receiver<>(call, node, name, max, timeout, wait, fetcher, returner);
         // Poll without waiting first, which also reveals whether the queue exists.
-        return receiver.take(Duration.ZERO).thenCompose(came -> {
-            boolean none = isEmpty.test(came);
-            if (none && node.queueStats(name) == null) {
-                throw unknown(name);
+        return receiver.take(Duration.ZERO).thenCompose(batch -> {
+            boolean empty = isEmpty.test(batch);
+            if (empty && node.queueStats(name) == null) {
+                throw noSuchQueue(name);
             }
-            return none && !wait.isZero() ? receiver.take(wait) : CompletableFuture.completedFuture(came);
+            return empty && !wait.isZero() ? receiver.take(wait) : CompletableFuture.completedFuture(batch);
         });
     }
 
     private CompletableFuture<Response> browse(Call call) {
         Duration timeout = TimeParameters.timeout(call, "from", "limit", "state");
         long from = call.uri().id("from");
-        int limit = call.uri().number("limit", 1, MOST_AT_ONCE, 10);
+        int limit = call.uri().number("limit", 1, MAX_MESSAGES, 10);
         Set<MessageState> states = DeliveryRoutes.states(call);
         RaftQueue<EncodedMessage> queue = queue(call, timeout);
-        return inTurn(queue, timeout, inTime -> {
-            List<MessageStatus<EncodedMessage>> messages = first(inTime, states, from, limit, call.responseMemory());
+        return runBlocking(queue, timeout, timed -> {
+            List<MessageStatus<EncodedMessage>> messages = first(timed, states, from, limit, call.responseMemory());
             if (messages.isEmpty() && node.queueStats(queue.name()) == null) {
-                throw unknown(queue.name());
+                throw noSuchQueue(queue.name());
             }
-            Response answer = DeliveryRoutes.shown(messages, call.responseMemory());
-            call.responseMemory().shrinkTo(answer.length());
-            return answer;
+            Response response = DeliveryRoutes.browseResponse(messages, call.responseMemory());
+            call.responseMemory().shrinkTo(response.length());
+            return response;
         });
     }
 
@@ -206,12 +206,12 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             if (next.isEmpty()) {
                 break;
             }
-            int more = next.get(0).message().payload().payload().length;
-            bytes += more;
-            if (!messages.isEmpty() && bytes > ANSWER_BYTES) {
+            int size = next.get(0).message().payload().payload().length;
+            bytes += size;
+            if (!messages.isEmpty() && bytes > MAX_RESPONSE_BYTES) {
                 break;
             }
-            memory.take(more);
+            memory.take(size);
             messages.add(next.get(0));
             fromId = next.get(0).message().id() + 1;
         }
@@ -222,33 +222,33 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         Duration timeout = TimeParameters.timeout(call, "state");
         boolean dead = "dead".equals(call.uri().parameter("state"));
         if (!dead && call.uri().parameter("state") != null) {
-            throw Problem.MALFORMED.refuse(
+            throw Problem.MALFORMED.reject(
                     "state must be dead, to purge the dead letters; without it, ready and delayed "
                             + "messages are removed");
         }
         RaftQueue<EncodedMessage> queue = queue(call, timeout);
-        return inTurn(queue, timeout, inTime -> {
-            long purged = dead ? inTime.deadLetters().purge() : inTime.purge();
-            if (purged == 0 && !NumberedRequest.is(call) && node.queueStats(queue.name()) == null) {
-                throw unknown(queue.name());
+        return runBlocking(queue, timeout, timed -> {
+            long purged = dead ? timed.deadLetters().purge() : timed.purge();
+            if (purged == 0 && !NumberedRequest.isNumbered(call) && node.queueStats(queue.name()) == null) {
+                throw noSuchQueue(queue.name());
             }
             return Response.json(200, "{\"purged\":" + purged + "}");
         });
     }
 
     /** Runs blocking work on the small blocking pool, unless the timeout expires before a thread is free. */
-    CompletableFuture<Response> inTurn(
+    CompletableFuture<Response> runBlocking(
             RaftQueue<EncodedMessage> queue, Duration timeout, Function<RaftQueue<EncodedMessage>, Response> work) {
-        long asked = System.nanoTime();
+        long startNanos = System.nanoTime();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    Duration left = timeout.minusNanos(System.nanoTime() - asked);
-                    if (left.isNegative() || left.isZero()) {
-                        throw Problem.OVERLOADED.refuse(
+                    Duration remaining = timeout.minusNanos(System.nanoTime() - startNanos);
+                    if (remaining.isNegative() || remaining.isZero()) {
+                        throw Problem.OVERLOADED.reject(
                                 "too many requests of this kind are in flight on this node: this one could not "
                                         + "start within " + TimeText.of(timeout));
                     }
-                    return work.apply(queue.withTimeout(left));
+                    return work.apply(queue.withTimeout(remaining));
                 },
                 blocking);
     }
@@ -265,7 +265,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     private CompletableFuture<Response> show(Call call) {
         QueueStats queue = node.queueStats(name(call));
         if (queue == null) {
-            throw unknown(name(call));
+            throw noSuchQueue(name(call));
         }
         return CompletableFuture.completedFuture(Response.json(200, json(queue)).with("Cache-Control", "no-store"));
     }
@@ -295,26 +295,27 @@ record QueueRoutes(RaftNode node, Executor blocking) {
 
     private CompletableFuture<Response> configure(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Unsupported.refuseConditions(call);
+        Unsupported.rejectConditions(call);
         String name = name(call);
         UnaryOperator<QueueSettings> change;
         try {
             change = SettingsJson.read(call.body());
         } catch (IOException e) {
-            throw Problem.MALFORMED.refuse(
-                    "the body has no settings, such as {\"maxMessages\":1000,\"lease\":\"30s\"}: " + Json.complaint(e));
+            throw Problem.MALFORMED.reject(
+                    "the body has no settings, such as {\"maxMessages\":1000,\"lease\":\"30s\"}: "
+                            + Json.errorMessage(e));
         }
-        boolean there = node.queueStats(name) != null;
-        return node.configureQueue(name, change, timeout).thenApply(nothing -> Response.empty(there ? 204 : 201));
+        boolean exists = node.queueStats(name) != null;
+        return node.configureQueue(name, change, timeout).thenApply(unused -> Response.empty(exists ? 204 : 201));
     }
 
     private CompletableFuture<Response> delete(Call call) {
         Duration timeout = TimeParameters.timeout(call);
-        Unsupported.refuseConditions(call);
+        Unsupported.rejectConditions(call);
         String name = name(call);
-        return node.deleteQueue(name, timeout).thenApply(was -> {
-            if (!was) {
-                throw unknown(name);
+        return node.deleteQueue(name, timeout).thenApply(existed -> {
+            if (!existed) {
+                throw noSuchQueue(name);
             }
             return Response.empty(204);
         });

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param kind the interpretation, in one word
  * @param note null if there is none
  */
-record ReadAsHeader(String what, @Nullable String note) {
+record ReadAsHeader(String kind, @Nullable String note) {
     private static final String HEADER = "Read-As";
-    private static final int LONGEST = 500;
+    private static final int MAX_NOTE_LENGTH = 500;
 
     /** The default content type that {@code fetch} sends for any string, including JSON. */
     private static final String FETCH = "text/plain;charset=UTF-8";
@@ -28,8 +28,8 @@ record ReadAsHeader(String what, @Nullable String note) {
         MessageJson.Form form = MessageJson.Form.of(contentType, body);
         String note = null;
         if (form == MessageJson.Form.BYTES && MessageJson.isJson(contentType)) {
-            note = "delivered as payloadBase64, because " + Json.oddity(body);
-        } else if (form == MessageJson.Form.JSON && JsonSanitizer.mended(body) != body) {
+            note = "delivered as payloadBase64, because " + Json.whyUnreadable(body);
+        } else if (form == MessageJson.Form.JSON && JsonSanitizer.sanitize(body) != body) {
             note = "it has an unpaired surrogate, as in truncated text: payload has U+FFFD in its place, and "
                     + "payloadBase64 has the body as it was sent";
         } else if (form == MessageJson.Form.TEXT && contentType.equals(FETCH) && Json.isContainer(body)) {
@@ -76,14 +76,14 @@ record ReadAsHeader(String what, @Nullable String note) {
                                 + "; POST /queues/default/messages takes any message");
     }
 
-    Response on(Response answer) {
-        return answer.with(HEADER, note == null ? what : what + "; note=\"" + quotable(note) + "\"");
+    Response addTo(Response response) {
+        return response.with(HEADER, note == null ? kind : kind + "; note=\"" + quotable(note) + "\"");
     }
 
     /** Escapes a note. Notes quote client input, which must not terminate the header or its quoted string. */
     private static String quotable(String text) {
         var quotable = new StringBuilder();
-        for (int i = 0; i < text.length() && quotable.length() < LONGEST; i++) {
+        for (int i = 0; i < text.length() && quotable.length() < MAX_NOTE_LENGTH; i++) {
             char c = text.charAt(i);
             if (c == '"' || c == '\\') {
                 quotable.append('\\').append(c);

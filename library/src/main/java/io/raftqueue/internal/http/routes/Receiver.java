@@ -34,28 +34,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class Receiver<B> {
     /** Takes or leases messages, and waits up to {@code wait} for the first. */
-    interface Asking<B> {
-        CompletableFuture<B> ask(RaftQueue<EncodedMessage> queue, int max, Duration wait);
+    interface Fetcher<B> {
+        CompletableFuture<B> fetch(RaftQueue<EncodedMessage> queue, int max, Duration wait);
     }
 
     /** Returns unwanted messages to the queue; completes when others can receive them. */
-    interface GivingBack<B> {
-        CompletableFuture<?> giveBack(B messages);
+    interface Returner<B> {
+        CompletableFuture<?> returnMessages(B messages);
     }
 
     /** Short, so that the server shuts down quickly even without a leader. */
-    private static final Duration LAST_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     /** Messages are retained alongside the response, because they may have to be returned. */
     private static final int COPIES = 2;
 
     private final ResponseMemory memory;
     private final int max;
-    private final LongSupplier likelyBytes;
-    private final Asking<B> asking;
-    private final GivingBack<B> givingBack;
+    private final LongSupplier estimatedBytes;
+    private final Fetcher<B> fetcher;
+    private final Returner<B> returner;
     private final RaftQueue<EncodedMessage> queue;
-    private final RaftQueue<EncodedMessage> lastAsked;
+    private final RaftQueue<EncodedMessage> shutdownQueue;
 
     /** A handle for this request alone, so that closing it ends only this wait. */
     private final RaftQueue<EncodedMessage> waiting;
@@ -63,9 +63,9 @@ final class Receiver<B> {
     private volatile boolean closing;
 
     /** Why the messages are no longer wanted: the client disconnected, or its permission was revoked. */
-    private volatile Problem.@Nullable Refusal gone;
+    private volatile Problem.@Nullable Rejection abortReason;
 
-    private volatile boolean givenUp;
+    private volatile boolean abandoned;
     private volatile @Nullable CompletableFuture<?> current;
 
     /**
@@ -80,31 +80,31 @@ final class Receiver<B> {
             int max,
             Duration timeout,
             Duration wait,
-            Asking<B> asking,
-            GivingBack<B> givingBack) {
+            Fetcher<B> fetcher,
+            Returner<B> returner) {
         if (!wait.isZero()) {
-            call.waits();
+            call.markLongPoll();
         }
         this.memory = call.responseMemory();
         this.max = max;
-        this.likelyBytes = () -> likelyBytes(node.queueStats(name), max);
-        this.asking = asking;
-        this.givingBack = givingBack;
+        this.estimatedBytes = () -> estimatedBytes(node.queueStats(name), max);
+        this.fetcher = fetcher;
+        this.returner = returner;
         queue = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
-        lastAsked = queue.withTimeout(timeout.compareTo(LAST_TIMEOUT) < 0 ? timeout : LAST_TIMEOUT);
+        shutdownQueue = queue.withTimeout(timeout.compareTo(SHUTDOWN_TIMEOUT) < 0 ? timeout : SHUTDOWN_TIMEOUT);
         waiting = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
-        call.whenHungUp(!wait.isZero(), () -> unwanted(hungUpRefusal()));
-        call.whenGivenUp(this::cancel);
-        call.whenClosing(this::stopWaiting);
-        call.whenRefused(this::unwanted);
+        call.onDisconnect(!wait.isZero(), () -> abort(disconnectedRejection()));
+        call.onAbandon(this::cancel);
+        call.onShutdown(this::stopWaiting);
+        call.onRevoke(this::abort);
     }
 
-    private static long likelyBytes(@Nullable QueueStats queue, int max) {
+    private static long estimatedBytes(@Nullable QueueStats queue, int max) {
         if (queue == null || queue.depth() == 0) {
             return 0;
         }
-        long one = queue.bytes() / queue.depth();
-        return Math.max(one, Math.min(one * max, QueueRoutes.ANSWER_BYTES));
+        long averageBytes = queue.bytes() / queue.depth();
+        return Math.max(averageBytes, Math.min(averageBytes * max, QueueRoutes.MAX_RESPONSE_BYTES));
     }
 
     /**
@@ -112,39 +112,39 @@ final class Receiver<B> {
      * the request if there is none, which is much cheaper than returning messages.
      */
     CompletableFuture<B> take(Duration wait) {
-        memory.expect(COPIES * likelyBytes.getAsLong());
+        memory.expect(COPIES * estimatedBytes.getAsLong());
         if (wait.isZero()) {
-            return cancellable(asking.ask(queue, max, wait)).thenCompose(this::wanted);
+            return cancellable(fetcher.fetch(queue, max, wait)).thenCompose(this::deliverOrReturn);
         }
         memory.release(); // hold no memory during a long poll
-        return cancellable(asking.ask(waiting, max, wait))
+        return cancellable(fetcher.fetch(waiting, max, wait))
                 .exceptionallyCompose(failure -> {
-                    Problem.Refusal why = gone;
-                    return closing && why == null && isClosed(failure)
-                            ? cancellable(asking.ask(lastAsked, max, Duration.ZERO))
-                            : CompletableFuture.failedFuture(why != null && isClosed(failure) ? why : failure);
+                    Problem.Rejection reason = abortReason;
+                    return closing && reason == null && isClosed(failure)
+                            ? cancellable(fetcher.fetch(shutdownQueue, max, Duration.ZERO))
+                            : CompletableFuture.failedFuture(reason != null && isClosed(failure) ? reason : failure);
                 })
-                .thenCompose(this::wanted);
+                .thenCompose(this::deliverOrReturn);
     }
 
     /**
      * Builds the response. The messages are returned to the queue if that fails, or if the client does not receive all
      * of it.
      */
-    static Response answer(
-            Call call, TakenMessages<EncodedMessage> taken, Function<List<EncodedMessage>, Response> made) {
-        return answer(call, taken.messages().stream().map(Message::payload).toList(), taken::putBack, made);
+    static Response respond(
+            Call call, TakenMessages<EncodedMessage> taken, Function<List<EncodedMessage>, Response> builder) {
+        return respond(call, taken.messages().stream().map(Message::payload).toList(), taken::putBack, builder);
     }
 
     /** Builds the response for messages that {@code giveBack} returns to the queue. */
-    static Response answer(
+    static Response respond(
             Call call,
             List<EncodedMessage> messages,
             Supplier<CompletableFuture<?>> giveBack,
-            Function<List<EncodedMessage>, Response> made) {
+            Function<List<EncodedMessage>, Response> builder) {
         try {
             call.responseMemory().take(MessageJson.bytes(messages));
-            return made.apply(messages).orElse(() -> {
+            return builder.apply(messages).onUndelivered(() -> {
                 var unused = giveBack.get();
             });
         } catch (RuntimeException | Error e) {
@@ -154,15 +154,15 @@ final class Receiver<B> {
     }
 
     /** Passes the messages on, or returns them to the queue if they are no longer wanted. */
-    private CompletableFuture<B> wanted(B messages) {
-        Problem.Refusal why = gone;
-        return why != null
-                ? givingBack.giveBack(messages).thenCompose(back -> CompletableFuture.failedFuture(why))
+    private CompletableFuture<B> deliverOrReturn(B messages) {
+        Problem.Rejection reason = abortReason;
+        return reason != null
+                ? returner.returnMessages(messages).thenCompose(returned -> CompletableFuture.failedFuture(reason))
                 : CompletableFuture.completedFuture(messages);
     }
 
-    private static Problem.Refusal hungUpRefusal() {
-        return Problem.HUNG_UP.refuse(
+    private static Problem.Rejection disconnectedRejection() {
+        return Problem.CLIENT_DISCONNECTED.reject(
                 "nothing was removed: the client closed its side of the connection before the response; keep it "
                         + "open until the response arrives");
     }
@@ -174,21 +174,21 @@ final class Receiver<B> {
 
     private <V extends @Nullable Object> CompletableFuture<V> cancellable(CompletableFuture<V> future) {
         current = future;
-        if (givenUp) {
+        if (abandoned) {
             future.cancel(false);
         }
         return future;
     }
 
     /** Ends the wait. A removal in flight completes, because only its result shows whether anything was removed. */
-    private void unwanted(Problem.Refusal why) {
-        gone = why;
+    private void abort(Problem.Rejection reason) {
+        abortReason = reason;
         waiting.close();
     }
 
     /** Called after the client has got a response: messages that arrive later are returned to the queue. */
     private void cancel() {
-        givenUp = true;
+        abandoned = true;
         CompletableFuture<?> pending = current;
         if (pending != null) {
             pending.cancel(false);

@@ -16,6 +16,6 @@ public record RestApi(RaftNode node) implements Protocol {
         new ClientRoute(node, server.accessControl()).addTo(routes);
         var recent = new StatsHistory(node, System::nanoTime);
         new WebUiRoutes(new Overview(node, recent)).addTo(routes);
-        server.scheduler().every(StatsHistory.SECONDS_BETWEEN, recent::look);
+        server.scheduler().every(StatsHistory.INTERVAL_SECONDS, recent::recordSample);
     }
 }

@@ -32,7 +32,7 @@ record RestRoutes(Routes routes) {
             Call.Handler handler,
             Route.Trait... traits) {
         Call.Handler unnumbered = call -> {
-            NumberedRequest.refuse(call);
+            NumberedRequest.rejectIfNumbered(call);
             return handler.handle(call);
         };
         routes.add(method, path, new Route(unnumbered, permission, ProblemJson.FORMAT, bodyLimit, Set.of(traits)));

@@ -33,16 +33,16 @@ final class SendJson {
     private static final Pattern JOINED = Pattern.compile("[^=, ]+=[^=,]*");
 
     /** The same for handwritten headers. A space is treated as part of a value: {@code to=5 Main St, apt=4}. */
-    private static final Pattern WRITTEN = Pattern.compile("[^=, ]+=[^=, ]*");
+    private static final Pattern HANDWRITTEN = Pattern.compile("[^=, ]+=[^=, ]*");
 
     /** User agents whose {@code fetch} does not send Sec-Fetch-Mode. */
     private static final Pattern FETCH = Pattern.compile("(Deno|Bun)/.*");
 
     /** The length of a quoted key of 128 characters, all escaped. */
-    private static final int LONGEST_KEY = 2 * 128 + 2;
+    private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
     /** A message with its queue, if the request named one, and its options. */
-    record Sending(EncodedMessage message, @Nullable String queue, SendOptions options) {}
+    record Outgoing(EncodedMessage message, @Nullable String queue, SendOptions options) {}
 
     private SendJson() {}
 
@@ -54,7 +54,7 @@ final class SendJson {
         SendOptions options = SendOptions.none();
         List<String> keys = call.headers("Idempotency-Key");
         if (keys.size() > 1) {
-            throw Problem.MALFORMED.refuse("Idempotency-Key is given twice");
+            throw Problem.MALFORMED.reject("Idempotency-Key is given twice");
         }
         for (String key : keys) {
             options = options.key(unquoted(key));
@@ -62,12 +62,12 @@ final class SendJson {
         for (String header : messageHeaders(call)) {
             int equals = header.indexOf('=');
             if (equals < 1) {
-                throw Problem.MALFORMED.refuse(
-                        "Message-Header is " + Uri.shortened(header) + ": it must be name=value");
+                throw Problem.MALFORMED.reject(
+                        "Message-Header is " + Uri.abbreviate(header) + ": it must be name=value");
             }
             String name = header.substring(0, equals).trim();
             if (options.headers().containsKey(name)) {
-                throw Problem.MALFORMED.refuse("Message-Header " + Uri.shortened(name) + " is given twice");
+                throw Problem.MALFORMED.reject("Message-Header " + Uri.abbreviate(name) + " is given twice");
             }
             options = options.header(name, header.substring(equals + 1).trim());
         }
@@ -76,19 +76,18 @@ final class SendJson {
             options = options.group(group);
         }
         if (call.uri().parameter("delay") != null) {
-            options =
-                    options.delay(call.uri().duration("delay", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
+            options = options.delay(call.uri().duration("delay", Duration.ZERO, TimeLimits.MAX_DELAY, Duration.ZERO));
         }
         if (call.uri().parameter("ttl") != null) {
-            options = options.timeToLive(
-                    call.uri().duration("ttl", Duration.ZERO, TimeLimits.LONGEST_DELAY, Duration.ZERO));
+            options =
+                    options.timeToLive(call.uri().duration("ttl", Duration.ZERO, TimeLimits.MAX_DELAY, Duration.ZERO));
         }
         return options;
     }
 
     /** The IETF draft for this header specifies the key as a quoted string. */
     private static String unquoted(String key) {
-        return key.length() <= LONGEST_KEY && key.matches("\"([^\"\\\\]|\\\\[\"\\\\])+\"")
+        return key.length() <= MAX_KEY_LENGTH && key.matches("\"([^\"\\\\]|\\\\[\"\\\\])+\"")
                 ? key.substring(1, key.length() - 1).replaceAll("\\\\(.)", "$1")
                 : key;
     }
@@ -102,10 +101,10 @@ final class SendJson {
         String agent = call.header("User-Agent");
         boolean joined = call.header("Sec-Fetch-Mode") != null
                 || (agent != null && FETCH.matcher(agent).matches());
-        Pattern one = joined ? JOINED : WRITTEN;
+        Pattern pair = joined ? JOINED : HANDWRITTEN;
         for (String header : call.headers("Message-Header")) {
             List<String> parts = List.of(header.split(", "));
-            boolean several = parts.stream().allMatch(part -> one.matcher(part).matches())
+            boolean several = parts.stream().allMatch(part -> pair.matcher(part).matches())
                     && parts.stream()
                                     .map(part -> part.substring(0, part.indexOf('=')))
                                     .distinct()
@@ -117,40 +116,40 @@ final class SendJson {
     }
 
     /** Reads messages that name their queues: {@code {"sends":[{"queue":"mails","payload":"hi"}]}}. */
-    static List<Sending> sends(byte[] body) {
+    static List<Outgoing> sends(byte[] body) {
         try {
             return messages(body, "sends");
         } catch (IOException e) {
-            throw refusal("sends", e);
+            throw rejection("sends", e);
         }
     }
 
     /**
      * @param name the name of the messages array
      */
-    static Problem.Refusal refusal(String name, IOException e) {
-        return Problem.MALFORMED.refuse(
-                "the body does not say what to send, {\"" + name + "\":[{\"payload\":…}]}: " + Json.complaint(e));
+    static Problem.Rejection rejection(String name, IOException e) {
+        return Problem.MALFORMED.reject(
+                "the body does not say what to send, {\"" + name + "\":[{\"payload\":…}]}: " + Json.errorMessage(e));
     }
 
-    private static List<Sending> messages(byte[] body, String name) throws IOException {
+    private static List<Outgoing> messages(byte[] body, String name) throws IOException {
         Map<String, byte[]> members = MessageJson.members(body);
         byte[] list = members.remove(name);
         List<byte[]> elements = list == null ? null : MessageJson.elements(list);
         if (elements == null || !members.isEmpty()) {
             throw new IOException("it must be an object with an array \"" + name + "\" and nothing else");
         }
-        var sendings = new ArrayList<Sending>();
+        var outgoing = new ArrayList<Outgoing>();
         for (byte[] element : elements) {
-            sendings.add(sending(sendings.size() + 1, element, true));
+            outgoing.add(parseOutgoing(outgoing.size() + 1, element, true));
         }
-        return sendings;
+        return outgoing;
     }
 
-    private static Map<String, byte[]> members(String what, byte[] json) throws IOException {
+    private static Map<String, byte[]> members(String label, byte[] json) throws IOException {
         if (json[0] != '{') {
             throw new IOException(
-                    what + " is " + Uri.shortened(new String(json, StandardCharsets.UTF_8)) + ", not an object");
+                    label + " is " + Uri.abbreviate(new String(json, StandardCharsets.UTF_8)) + ", not an object");
         }
         return MessageJson.membersOfCompact(json);
     }
@@ -162,15 +161,15 @@ final class SendJson {
     /**
      * @param number the position of this message, for error messages
      */
-    static Sending sending(int number, byte[] json, boolean toQueue) throws IOException {
+    static Outgoing parseOutgoing(int number, byte[] json, boolean toQueue) throws IOException {
         try {
-            return sending(members("it", json), toQueue);
+            return parseOutgoing(members("it", json), toQueue);
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException("message " + number + ": " + e.getMessage(), e);
         }
     }
 
-    private static Sending sending(Map<String, byte[]> members, boolean toQueue) throws IOException {
+    private static Outgoing parseOutgoing(Map<String, byte[]> members, boolean toQueue) throws IOException {
         EncodedMessage message = message(members);
         String queue = toQueue ? text("queue", members.remove("queue")) : null;
         if (toQueue && queue == null) {
@@ -180,15 +179,15 @@ final class SendJson {
         for (Map.Entry<String, byte[]> member : members.entrySet()) {
             String name = member.getKey();
             options = switch (name) {
-                case "key" -> options.key(needed(name, member.getValue()));
-                case "group" -> options.group(needed(name, member.getValue()));
+                case "key" -> options.key(requiredText(name, member.getValue()));
+                case "group" -> options.group(requiredText(name, member.getValue()));
                 case "delay" -> options.delay(duration(name, member.getValue()));
                 case "ttl" -> options.timeToLive(duration(name, member.getValue()));
                 case "headers" -> headers(options, member.getValue());
-                default -> throw new IOException(Uri.shortened(name) + " is not a field of a message");
+                default -> throw new IOException(Uri.abbreviate(name) + " is not a field of a message");
             };
         }
-        return new Sending(message, queue, options);
+        return new Outgoing(message, queue, options);
     }
 
     /**
@@ -198,13 +197,15 @@ final class SendJson {
     private static EncodedMessage message(Map<String, byte[]> members) throws IOException {
         byte[] payload = members.remove("payload");
         String base64 = text("payloadBase64", members.remove("payloadBase64"));
-        String given = text("contentType", members.remove("contentType"));
-        if (given != null && !QueueRoutes.CONTENT_TYPE.matcher(given).matches()) {
+        String declaredType = text("contentType", members.remove("contentType"));
+        if (declaredType != null
+                && !QueueRoutes.CONTENT_TYPE.matcher(declaredType).matches()) {
             throw new IOException("contentType must be at most 255 printable ASCII characters");
         }
         if (base64 != null) {
             try {
-                return message(Base64.getDecoder().decode(base64), given == null ? MessageJson.OCTETS : given);
+                return message(
+                        Base64.getDecoder().decode(base64), declaredType == null ? MessageJson.OCTETS : declaredType);
             } catch (IllegalArgumentException e) {
                 throw new IOException("payloadBase64 is not Base64", e);
             }
@@ -212,15 +213,15 @@ final class SendJson {
         if (payload == null) {
             throw new IOException("it has no payload");
         }
-        if (given == null || MessageJson.isJson(given)) {
-            return message(payload, given == null ? Response.JSON : given);
+        if (declaredType == null || MessageJson.isJson(declaredType)) {
+            return message(payload, declaredType == null ? Response.JSON : declaredType);
         }
-        String text = needed("payload of " + given, payload);
+        String text = requiredText("payload of " + declaredType, payload);
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
             byte[] encoded = new byte[bytes.remaining()];
             bytes.get(encoded);
-            return message(encoded, given);
+            return message(encoded, declaredType);
         } catch (CharacterCodingException e) {
             throw new IOException(
                     "payload has an unpaired surrogate, so it is not valid text: send it as payloadBase64", e);
@@ -230,21 +231,21 @@ final class SendJson {
     private static SendOptions headers(SendOptions options, byte[] json) throws IOException {
         var headers = new LinkedHashMap<String, String>();
         for (Map.Entry<String, byte[]> header : members("headers", json).entrySet()) {
-            headers.put(header.getKey(), needed(header.getKey(), header.getValue()));
+            headers.put(header.getKey(), requiredText(header.getKey(), header.getValue()));
         }
         return new SendOptions(options.key(), headers, options.group(), options.delay(), options.timeToLive());
     }
 
     private static Duration duration(String name, byte[] json) throws IOException {
         boolean zero = json.length == 1 && json[0] == '0';
-        Duration duration = zero ? Duration.ZERO : TimeText.parse(needed(name, json));
+        Duration duration = zero ? Duration.ZERO : TimeText.parse(requiredText(name, json));
         if (duration == null) {
             throw new IOException(name + " is not a number and a unit (ms, s, m, h, d), such as \"5s\"");
         }
         return duration;
     }
 
-    private static String needed(String name, byte[] json) throws IOException {
+    private static String requiredText(String name, byte[] json) throws IOException {
         String text = text(name, json);
         if (text == null) {
             throw new IOException(name + " is not a string");
@@ -257,8 +258,8 @@ final class SendJson {
             return null;
         }
         if (json[0] != '"') {
-            throw new IOException(Uri.shortened(name) + " is " + Uri.shortened(new String(json, StandardCharsets.UTF_8))
-                    + ", not a string");
+            throw new IOException(Uri.abbreviate(name) + " is "
+                    + Uri.abbreviate(new String(json, StandardCharsets.UTF_8)) + ", not a string");
         }
         return MessageJson.text(json);
     }

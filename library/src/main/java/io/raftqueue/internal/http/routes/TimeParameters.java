@@ -8,7 +8,7 @@ import java.util.TreeSet;
 
 /** The parameters {@code timeout} and {@code wait}, which most requests have. */
 final class TimeParameters {
-    private static final Duration USUAL = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private TimeParameters() {}
 
@@ -23,13 +23,14 @@ final class TimeParameters {
             known.add("timeout");
             call.uri().allowOnly(known);
         }
-        Duration timeout = call.uri().duration("timeout", Duration.ofMillis(1), Duration.ofSeconds(60), USUAL);
-        call.within(timeout);
+        Duration timeout =
+                call.uri().duration("timeout", Duration.ofMillis(1), Duration.ofSeconds(60), DEFAULT_TIMEOUT);
+        call.setTimeout(timeout);
         return timeout;
     }
 
     /** Parses {@code ?wait=}, the time to wait for a message in addition to the timeout (default 0). */
-    static Duration waiting(Call call) {
-        return call.uri().duration("wait", Duration.ZERO, TimeLimits.LONGEST_WAIT, Duration.ZERO);
+    static Duration waitTime(Call call) {
+        return call.uri().duration("wait", Duration.ZERO, TimeLimits.MAX_WAIT, Duration.ZERO);
     }
 }

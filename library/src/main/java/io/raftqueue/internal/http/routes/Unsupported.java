@@ -18,38 +18,38 @@ final class Unsupported {
      * A client that sends an idempotency key relies on it when retrying, so a route that would ignore the key rejects
      * the request.
      */
-    static void refuseIdempotencyKey(Call call) {
+    static void rejectIdempotencyKey(Call call) {
         if (call.header("Idempotency-Key") != null) {
-            throw Problem.MALFORMED.refuse(
+            throw Problem.MALFORMED.reject(
                     "Idempotency-Key is not supported here, and nothing was done: POST /queues/{q}/messages takes one, and"
                             + " each message of a batch has its own \"key\"");
         }
     }
 
     /** Rejects conditional requests, because ignoring the condition could overwrite another client's change. */
-    static void refuseConditions(Call call) {
+    static void rejectConditions(Call call) {
         for (String condition : List.of("If-Match", "If-None-Match", "If-Unmodified-Since")) {
             if (call.header(condition) != null) {
-                throw Problem.CONDITION.refuse(condition + " is not supported: nothing was changed; leave it out");
+                throw Problem.CONDITION.reject(condition + " is not supported: nothing was changed; leave it out");
             }
         }
     }
 
     /** Rejects a body before anything is done, so that a client that put its parameters there finds out. */
-    static void refuseBody(Call call) {
-        if (!Json.saysNothing(call.body())) {
-            throw Problem.MALFORMED.refuse(
+    static void rejectBody(Call call) {
+        if (!Json.isEmptyBody(call.body())) {
+            throw Problem.MALFORMED.reject(
                     "this request takes no body, and nothing was done: " + parameters(call.body()));
         }
     }
 
     private static String parameters(byte[] body) {
         try {
-            String written = MessageJson.members(body).entrySet().stream()
-                    .map(each ->
-                            each.getKey() + "=" + new String(each.getValue(), StandardCharsets.UTF_8).replace("\"", ""))
+            String query = MessageJson.members(body).entrySet().stream()
+                    .map(field -> field.getKey() + "="
+                            + new String(field.getValue(), StandardCharsets.UTF_8).replace("\"", ""))
                     .collect(Collectors.joining("&", "?", ""));
-            return "write its fields as parameters, " + Uri.shortened(written);
+            return "write its fields as parameters, " + Uri.abbreviate(query);
         } catch (IOException e) {
             return "use parameters, such as ?timeout=5s";
         }

@@ -38,7 +38,7 @@ record WebUiRoutes(Overview overview) {
             + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
             + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-    private static final int WORTH_PACKING = 1_400;
+    private static final int MIN_GZIP_BYTES = 1_400;
     private static final Map<String, Response> FILES = new ConcurrentHashMap<>();
 
     void addTo(RestRoutes routes) {
@@ -53,22 +53,23 @@ record WebUiRoutes(Overview overview) {
         routes.read(
                 "/overview",
                 Permission.onSomeQueue(BROWSE),
-                call -> CompletableFuture.completedFuture(packed(call, overview.answer(call.uri(), call.principal()))));
+                call -> CompletableFuture.completedFuture(
+                        compress(call, overview.respond(call.uri(), call.principal()))));
     }
 
     private static CompletableFuture<Response> file(Call call, String name) {
-        return CompletableFuture.completedFuture(packed(call, FILES.computeIfAbsent(name, WebUiRoutes::read)));
+        return CompletableFuture.completedFuture(compress(call, FILES.computeIfAbsent(name, WebUiRoutes::read)));
     }
 
     private static Response read(String name) {
         String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
         // The directory holds no other files, and a path segment cannot contain a slash.
         if (type == null || !name.matches("[a-z]+\\.[a-z]+")) {
-            throw unknown(name);
+            throw noSuchFile(name);
         }
         try (InputStream file = WebUiRoutes.class.getResourceAsStream("/io/raftqueue/http/page/" + name)) {
             if (file == null) {
-                throw unknown(name);
+                throw noSuchFile(name);
             }
             return Response.of(200, type, file.readAllBytes())
                     .with("Content-Security-Policy", POLICY)
@@ -79,31 +80,31 @@ record WebUiRoutes(Overview overview) {
         }
     }
 
-    private static Problem.Refusal unknown(String name) {
-        return Problem.NOT_FOUND.refuse("the web UI has no file " + Uri.shortened(name));
+    private static Problem.Rejection noSuchFile(String name) {
+        return Problem.NOT_FOUND.reject("the web UI has no file " + Uri.abbreviate(name));
     }
 
     /** Compresses the response if the client accepts gzip. A thousand queues take 20 KB instead of 250 KB. */
-    private static Response packed(Call call, Response answer) {
-        String readable = call.header("Accept-Encoding");
-        String type = answer.contentType();
-        if (readable == null || !readable.contains("gzip") || type == null || answer.length() < WORTH_PACKING) {
-            return answer;
+    private static Response compress(Call call, Response response) {
+        String accepted = call.header("Accept-Encoding");
+        String type = response.contentType();
+        if (accepted == null || !accepted.contains("gzip") || type == null || response.length() < MIN_GZIP_BYTES) {
+            return response;
         }
-        var out = new ByteArrayOutputStream((int) answer.length() / 4);
+        var out = new ByteArrayOutputStream((int) response.length() / 4);
         try (var gzip = new GZIPOutputStream(out)) {
-            for (byte[] piece : answer.body()) {
-                gzip.write(piece);
+            for (byte[] chunk : response.body()) {
+                gzip.write(chunk);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Response packed = Response.of(answer.status(), type, out.toByteArray())
+        Response compressed = Response.of(response.status(), type, out.toByteArray())
                 .with("Content-Encoding", "gzip")
                 .with("Vary", "Accept-Encoding");
-        for (var header : answer.headers().entrySet()) {
-            packed = packed.with(header.getKey(), header.getValue());
+        for (var header : response.headers().entrySet()) {
+            compressed = compressed.with(header.getKey(), header.getValue());
         }
-        return packed;
+        return compressed;
     }
 }

@@ -26,22 +26,22 @@ final class BodyMemory {
      * Shrinking always succeeds.
      */
     boolean reserve(int before, int after) {
-        long more = counted(after) - counted(before);
-        if (more == 0) {
+        long delta = counted(after) - counted(before);
+        if (delta == 0) {
             return true;
         }
-        long all = used.addAndGet(more);
-        boolean alone = all <= counted(after);
-        if (more < 0 || alone) {
-            heap.add(more);
-        } else if (all > limit || !heap.take(more)) {
-            used.addAndGet(-more);
+        long total = used.addAndGet(delta);
+        boolean alone = total <= counted(after);
+        if (delta < 0 || alone) {
+            heap.add(delta);
+        } else if (total > limit || !heap.tryReserve(delta)) {
+            used.addAndGet(-delta);
             return false;
         }
         return true;
     }
 
-    private static long counted(int room) {
-        return room <= SMALL ? 0 : room;
+    private static long counted(int capacity) {
+        return capacity <= SMALL ? 0 : capacity;
     }
 }

@@ -39,11 +39,11 @@ public final class Call implements AuthContext {
     // The library enforces its own deadlines. If it is this late, the adapter responds instead.
     private static final Duration GRACE = Duration.ofSeconds(5);
     private static final long WATCH_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final int LATER_MILLIS = 200;
+    private static final int DELAY_MILLIS = 200;
     private static final long NONE = Long.MAX_VALUE;
 
     /** A client always gets this long to read a large response, even while others need the memory. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long SLOW_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final byte[] NOTHING = {};
     private static final HttpString CONTENT_TYPE_OPTIONS = new HttpString("X-Content-Type-Options");
@@ -58,7 +58,7 @@ public final class Call implements AuthContext {
     private final Uri uri;
     private final InFlightRequests inFlight;
     private final ErrorFormat errorFormat;
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final ResponseMemory responseMemory;
     private volatile long deadline = NONE;
     private volatile boolean watchConsidered;
@@ -70,26 +70,26 @@ public final class Call implements AuthContext {
     private byte[] body = NOTHING;
     private @Nullable RequestBody reader;
     private @Nullable CompletableFuture<Response> pending;
-    private @Nullable DisconnectWatcher watch;
-    private @Nullable Runnable whenHungUp;
-    private @Nullable Runnable whenGivenUp;
-    private @Nullable Runnable whenClosing;
-    private boolean watchedAtOnce;
-    private boolean answered;
+    private @Nullable DisconnectWatcher watcher;
+    private @Nullable Runnable disconnectAction;
+    private @Nullable Runnable abandonAction;
+    private @Nullable Runnable shutdownAction;
+    private boolean watchImmediately;
+    private boolean responded;
     /** Whether the rest of the response is still being produced while it is sent. */
-    private boolean streams;
+    private boolean streaming;
     /** Runs if the response cannot be written completely; non-null only while the response is being sent. */
     private @Nullable Runnable undelivered;
 
     /** The caller. Set before the handler runs, and again when the access file changes. */
-    private volatile Principal principal = Principal.ANYBODY;
+    private volatile Principal principal = Principal.UNRESTRICTED;
 
     private volatile Permission permission = Permission.PUBLIC;
 
-    private @Nullable Consumer<Problem.Refusal> whenRefused;
+    private @Nullable Consumer<Problem.Rejection> revokeAction;
 
     /** Whether {@link InFlightRequests} counts this request as a long poll. */
-    private boolean waits;
+    private boolean longPoll;
 
     Call(HttpServerExchange exchange, Uri uri, InFlightRequests inFlight, ErrorFormat errorFormat) {
         this.errorFormat = errorFormat;
@@ -110,8 +110,8 @@ public final class Call implements AuthContext {
     }
 
     @Override
-    public void principal(Principal who) {
-        principal = who;
+    public void principal(Principal newPrincipal) {
+        principal = newPrincipal;
     }
 
     @Override
@@ -119,8 +119,8 @@ public final class Call implements AuthContext {
         return permission;
     }
 
-    void permission(Permission ofRoute) {
-        permission = ofRoute;
+    void permission(Permission required) {
+        permission = required;
     }
 
     @Override
@@ -175,7 +175,7 @@ public final class Call implements AuthContext {
     }
 
     /** Sets the response timeout. If it is exceeded by the grace period, this class responds with an error. */
-    public void within(Duration duration) {
+    public void setTimeout(Duration duration) {
         deadline = System.nanoTime() + duration.plus(GRACE).toNanos();
     }
 
@@ -185,39 +185,39 @@ public final class Call implements AuthContext {
      * @param immediately whether to watch the connection from the start, because the response may take long; otherwise
      *     watching starts after a short delay, if there is still no response
      */
-    public void whenHungUp(boolean atOnce, Runnable action) {
-        watchedAtOnce = atOnce;
-        whenHungUp = action;
+    public void onDisconnect(boolean immediately, Runnable action) {
+        watchImmediately = immediately;
+        disconnectAction = action;
     }
 
     /** Sets the action to run on the I/O thread after the client has been told that the outcome is unknown. */
-    public void whenGivenUp(Runnable action) {
-        whenGivenUp = action;
+    public void onAbandon(Runnable action) {
+        abandonAction = action;
     }
 
     /**
      * Sets the action to run on the I/O thread when the server shuts down. It should end the request's wait; the
      * response is still sent.
      */
-    public void whenClosing(Runnable action) {
-        whenClosing = action;
+    public void onShutdown(Runnable action) {
+        shutdownAction = action;
     }
 
     /**
      * Sets the action to run on the I/O thread when the client's permission is revoked. It should end the request's
      * wait and respond with the rejection.
      */
-    public void whenRefused(Consumer<Problem.Refusal> action) {
-        whenRefused = action;
+    public void onRevoke(Consumer<Problem.Rejection> action) {
+        revokeAction = action;
     }
 
     /** Marks this request as a long poll. Throws if there are too many, so that other requests still get through. */
-    public void waits() {
+    public void markLongPoll() {
         if (!inFlight.enterWaiting()) {
-            throw Problem.OVERLOADED.refuse(
+            throw Problem.OVERLOADED.reject(
                     "too many requests are waiting for a message on this node: retry later, or use " + "another node");
         }
-        waits = true;
+        longPoll = true;
     }
 
     /** Returns the memory account of the response. Handlers charge messages to it as soon as they have them. */
@@ -228,25 +228,25 @@ public final class Call implements AuthContext {
     /** Reads the body, if any, then calls the handler. Must be called on the I/O thread. */
     void run(int bodyLimit, Handler handler) {
         if (exchange.isRequestComplete()) {
-            work(handler);
+            invokeHandler(handler);
             return;
         }
-        deadline = System.nanoTime() + inFlight.limits.bodyDeadline().toNanos();
+        deadline = System.nanoTime() + inFlight.limits.bodyTimeout().toNanos();
         var reading =
                 new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Outcome() {
                     @Override
-                    public void arrived(byte[] bytes) {
+                    public void onBody(byte[] bytes) {
                         body = bytes;
-                        work(handler);
+                        invokeHandler(handler);
                     }
 
                     @Override
-                    public void refused(Response answer) {
-                        answer(answer);
+                    public void onRejected(Response response) {
+                        respond(response);
                     }
 
                     @Override
-                    public void broken() {
+                    public void onDisconnect() {
                         drop();
                     }
                 });
@@ -258,100 +258,100 @@ public final class Call implements AuthContext {
         reading.start();
     }
 
-    private void work(Handler handler) {
+    private void invokeHandler(Handler handler) {
         CompletableFuture<Response> future;
         try {
             deadline = NONE;
             future = handler.handle(this);
-        } catch (Problem.Refusal refusal) {
-            answer(refusal.answer());
+        } catch (Problem.Rejection rejection) {
+            respond(rejection.response());
             return;
         } catch (RuntimeException | Error e) {
-            answer(unexpected(e));
+            respond(unexpected(e));
             return;
         }
         pending = future;
         if (reader != null && body.length == 0) {
             reader.release(); // the handler has taken and parsed it
         }
-        if (inFlight.closing()) {
+        if (inFlight.isClosing()) {
             stopWaiting(); // the body arrived after shutdown started
         }
-        if (whenHungUp != null) {
-            watch = new DisconnectWatcher((HttpServerConnection) exchange.getConnection(), this::hungUp);
-            if (watchedAtOnce && !future.isDone()) {
-                watch.start();
+        if (disconnectAction != null) {
+            watcher = new DisconnectWatcher((HttpServerConnection) exchange.getConnection(), this::handleDisconnect);
+            if (watchImmediately && !future.isDone()) {
+                watcher.start();
             }
         }
-        var unused = future.whenComplete((answer, failure) -> {
-            Response made = failure == null ? answer : unexpected(failure);
+        var unused = future.whenComplete((response, failure) -> {
+            Response result = failure == null ? response : unexpected(failure);
             if (exchange.isInIoThread()) {
-                answer(made);
+                respond(result);
                 return;
             }
             try {
-                exchange.getIoThread().execute(() -> answer(made));
+                exchange.getIoThread().execute(() -> respond(result));
             } catch (RejectedExecutionException e) {
                 LOG.debug("dropping a response because the server is closed", e);
-                made.undelivered().run();
+                result.undelivered().run();
             }
         });
     }
 
     private static Response unexpected(Throwable failure) {
-        Response answer = Problem.of(failure);
-        boolean givenUp =
+        Response response = Problem.of(failure);
+        boolean cancelled =
                 failure instanceof CancellationException || failure.getCause() instanceof CancellationException;
-        if (answer.status() == 500 && !givenUp) {
+        if (response.status() == 500 && !cancelled) {
             LOG.warn("a request failed unexpectedly", failure);
         }
-        return answer;
+        return response;
     }
 
-    private void hungUp() {
-        if (whenHungUp != null && !answered) {
+    private void handleDisconnect() {
+        if (disconnectAction != null && !responded) {
             long until = System.nanoTime() + GRACE.toNanos(); // the client may still read the outcome
             if (deadline == NONE || deadline - until > 0) {
                 deadline = until;
             }
-            whenHungUp.run();
+            disconnectAction.run();
         }
     }
 
-    private Response formatted(Response made) {
-        Problem.Details error = made.error();
-        return error == null ? made : errorFormat.format(error, made);
+    private Response formatted(Response result) {
+        Problem.Details error = result.error();
+        return error == null ? result : errorFormat.format(error, result);
     }
 
     /** Replaces the response with a rejection if there is no memory to buffer it and the request is safe to retry. */
-    private Response withinMemory(Response made) {
+    private Response withinMemory(Response result) {
         try {
-            responseMemory.complete(made.length());
-            return made;
-        } catch (Problem.Refusal refusal) {
-            if (!made.mustArrive() && !exchange.getRequestMethod().equals(Methods.GET)) {
-                return made;
+            responseMemory.complete(result.length());
+            return result;
+        } catch (Problem.Rejection rejection) {
+            if (!result.requiresDelivery() && !exchange.getRequestMethod().equals(Methods.GET)) {
+                return result;
             }
-            made.undelivered().run();
-            return formatted(refusal.answer());
+            result.undelivered().run();
+            return formatted(rejection.response());
         }
     }
 
     /** Sends the response, unless one was already sent. Must be called on the I/O thread. */
-    void answer(Response made) {
-        if (answered) {
-            made.undelivered().run();
+    void respond(Response result) {
+        if (responded) {
+            result.undelivered().run();
             return;
         }
-        answered = true;
-        Response answer = withinMemory(formatted(made));
-        undelivered = answer.undelivered();
-        streams = answer.rest() != null;
-        droppableFrom = responseMemory.isLarge() && !streams ? System.nanoTime() + PATIENCE_NANOS : NONE;
-        inFlight.answered(answer.status());
-        deadline = System.nanoTime() + inFlight.limits.answerDeadline().toNanos();
-        if (watch != null) {
-            watch.stop();
+        responded = true;
+        Response response = withinMemory(formatted(result));
+        undelivered = response.undelivered();
+        streaming = response.rest() != null;
+        droppableFrom = responseMemory.isLarge() && !streaming ? System.nanoTime() + SLOW_READER_TIMEOUT_NANOS : NONE;
+        inFlight.recordResponse(response.status());
+        deadline = System.nanoTime() + inFlight.limits.responseTimeout().toNanos();
+        if (watcher != null) {
+            watcher.stop();
         }
         if (reader != null) {
             reader.stop();
@@ -361,41 +361,43 @@ public final class Call implements AuthContext {
             return;
         }
         boolean lingering = !exchange.isRequestComplete();
-        if (lingering || inFlight.closing()) {
+        if (lingering || inFlight.isClosing()) {
             exchange.setPersistent(false);
         }
-        exchange.setStatusCode(answer.status());
-        answer.headers().forEach((name, value) -> exchange.getResponseHeaders().put(new HttpString(name), value));
+        exchange.setStatusCode(response.status());
+        response.headers()
+                .forEach((name, value) -> exchange.getResponseHeaders().put(new HttpString(name), value));
         exchange.getResponseHeaders().put(CONTENT_TYPE_OPTIONS, "nosniff");
-        if (answer.status() == AccessControl.NO_TOKEN) {
+        if (response.status() == AccessControl.NO_TOKEN) {
             AccessControl.challenges(header("X-Requested-With") != null)
-                    .forEach(way -> exchange.getResponseHeaders().add(Headers.WWW_AUTHENTICATE, way));
+                    .forEach(challenge -> exchange.getResponseHeaders().add(Headers.WWW_AUTHENTICATE, challenge));
         }
-        if (answer.contentType() != null) {
-            exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, answer.contentType());
+        if (response.contentType() != null) {
+            exchange.getResponseHeaders().put(Headers.CONTENT_TYPE, response.contentType());
         }
-        if (answer.length() == 0 && !lingering) {
+        if (response.length() == 0 && !lingering) {
             undelivered = null;
             exchange.endExchange();
             return;
         }
-        Response.Rest rest = answer.rest();
+        Response.ChunkSource rest = response.rest();
         if (rest != null) {
-            stream(answer.body(), rest, lingering);
+            stream(response.body(), rest, lingering);
             return;
         }
-        exchange.setResponseContentLength(answer.length());
-        boolean closed = answer.mustArrive() && watch != null && watch.hasClosed();
+        exchange.setResponseContentLength(response.length());
+        boolean closed = response.requiresDelivery() && watcher != null && watcher.hasClosed();
         if (closed) {
             exchange.setPersistent(false);
         }
-        boolean doubtful = closed || (answer.mustArrive() && watch != null && watch.isBlind());
-        new ResponseWriter(answer.body(), doubtful, () -> sent(lingering), this::drop).start(exchange);
+        boolean maybeDisconnected =
+                closed || (response.requiresDelivery() && watcher != null && watcher.isBufferFull());
+        new ResponseWriter(response.body(), maybeDisconnected, () -> onSent(lingering), this::drop).start(exchange);
     }
 
     /** Streams a response of unknown length. The response timeout applies to each chunk. */
-    private void stream(List<byte[]> piece, Response.Rest rest, boolean lingering) {
-        deadline = System.nanoTime() + inFlight.limits.answerDeadline().toNanos();
+    private void stream(List<byte[]> chunk, Response.ChunkSource rest, boolean lingering) {
+        deadline = System.nanoTime() + inFlight.limits.responseTimeout().toNanos();
         Runnable next = () -> {
             deadline = NONE;
             var unused = rest.next()
@@ -404,18 +406,18 @@ public final class Call implements AuthContext {
                             LOG.warn("a response was truncated: {}", failure.toString());
                             drop();
                         } else if (bytes.length == 0) {
-                            sent(lingering);
+                            onSent(lingering);
                         } else if (undelivered != null) { // otherwise the request was dropped in the meantime
                             stream(List.of(bytes), rest, lingering);
                         }
                     }));
         };
-        new ResponseWriter(piece, false, next, this::drop).start(exchange);
+        new ResponseWriter(chunk, false, next, this::drop).start(exchange);
     }
 
-    private void sent(boolean lingering) {
+    private void onSent(boolean lingering) {
         undelivered = null;
-        streams = false;
+        streaming = false;
         if (lingering) {
             new LingeringClose(exchange, inFlight.lingering).start();
         } else {
@@ -425,11 +427,11 @@ public final class Call implements AuthContext {
 
     /** Aborts a request whose client has disconnected or is not reading the response. */
     private void drop() {
-        answered = true;
-        Runnable missed = undelivered;
+        responded = true;
+        Runnable callback = undelivered;
         undelivered = null;
-        if (missed != null) {
-            missed.run();
+        if (callback != null) {
+            callback.run();
         }
         IoUtils.safeClose(exchange.getConnection());
         exchange.endExchange();
@@ -437,24 +439,24 @@ public final class Call implements AuthContext {
 
     /** Checks the deadline and the connection. Called periodically, on any thread. */
     void check(long now) {
-        if (isOver(now)) {
-            onIoThread(this::overdue);
+        if (isExpired(now)) {
+            onIoThread(this::onTimeout);
         } else if (!exchange.getConnection().isOpen()) {
-            onIoThread(this::closed);
-        } else if (!watchConsidered && now - begun > WATCH_AFTER_NANOS) {
+            onIoThread(this::onEvicted);
+        } else if (!watchConsidered && now - startNanos > WATCH_AFTER_NANOS) {
             // Most responses are sent by now and never need a watcher.
             watchConsidered = true;
             onIoThread(() -> {
-                if (watch != null && !answered) {
-                    watch.start();
+                if (watcher != null && !responded) {
+                    watcher.start();
                 }
             });
         }
     }
 
     /** Called when {@link ConnectionLimiter} has evicted the connection, which raises no event. */
-    private void closed() {
-        if (answered || pending == null) {
+    private void onEvicted() {
+        if (responded || pending == null) {
             drop();
         }
     }
@@ -467,42 +469,42 @@ public final class Call implements AuthContext {
     }
 
     @Override
-    public void refused(Problem.Refusal refusal) {
+    public void revoke(Problem.Rejection rejection) {
         onIoThread(() -> {
-            if (!answered && pending == null) {
-                answer(refusal.answer()); // its body has not arrived yet
-            } else if (!answered && whenRefused != null) {
-                whenRefused.accept(refusal);
-            } else if (streams) {
+            if (!responded && pending == null) {
+                respond(rejection.response()); // its body has not arrived yet
+            } else if (!responded && revokeAction != null) {
+                revokeAction.accept(rejection);
+            } else if (streaming) {
                 drop();
             }
         });
     }
 
     /** Ends a long poll because the server is shutting down. The response is then sent as usual. */
-    void closing() {
+    void beginShutdown() {
         onIoThread(this::stopWaiting);
     }
 
     private void stopWaiting() {
-        if (whenClosing != null && !answered) {
-            whenClosing.run();
-        } else if (streams) {
+        if (shutdownAction != null && !responded) {
+            shutdownAction.run();
+        } else if (streaming) {
             drop(); // the stream could take hours, and another node can serve it too
         }
     }
 
     /** Called at the end of graceful shutdown: responds that the outcome is unknown. */
-    void abandoned() {
+    void abandonIfPending() {
         onIoThread(() -> {
-            if (!answered && pending != null) {
-                giveUp("this node is shutting down, and the request has not finished");
+            if (!responded && pending != null) {
+                abandon("this node is shutting down, and the request has not finished");
             }
         });
     }
 
     /** Called after shutdown: drops a response that the client has not read. */
-    void cutOff() {
+    void dropIfUnread() {
         onIoThread(() -> {
             if (undelivered != null) {
                 drop();
@@ -510,56 +512,56 @@ public final class Call implements AuthContext {
         });
     }
 
-    void ended() {
+    void onComplete() {
         deadline = NONE;
         droppableFrom = NONE;
-        CompletableFuture<Response> making = pending;
-        if (making == null || making.isDone()) {
+        CompletableFuture<Response> result = pending;
+        if (result == null || result.isDone()) {
             responseMemory.release();
         } else {
             // The deadline has passed, but the handler is still building the response.
-            var unused = making.whenComplete((answer, failure) -> responseMemory.release());
+            var unused = result.whenComplete((response, failure) -> responseMemory.release());
         }
-        if (waits) {
-            waits = false;
+        if (longPoll) {
+            longPoll = false;
             inFlight.leaveWaiting();
         }
     }
 
     /** Responds first, then cancels: a cancelled handler would also respond, with less information. */
-    private void giveUp(String why) {
-        Runnable cancel = whenGivenUp;
-        answer(Problem.OUTCOME_UNKNOWN.answer(why));
+    private void abandon(String reason) {
+        Runnable cancel = abandonAction;
+        respond(Problem.OUTCOME_UNKNOWN.response(reason));
         if (cancel != null) {
             cancel.run();
         }
     }
 
-    private boolean isOver(long now) {
+    private boolean isExpired(long now) {
         long until = deadline;
         return until != NONE && now - until > 0;
     }
 
-    private void overdue() {
-        if (!isOver(System.nanoTime())) {
+    private void onTimeout() {
+        if (!isExpired(System.nanoTime())) {
             return; // the deadline was extended in the meantime
         }
-        if (answered) {
+        if (responded) {
             // The client is not reading the response, or keeps sending its body.
             drop();
         } else if (pending == null) {
-            answer(Problem.TOO_SLOW.answer("the body did not arrive within "
-                    + inFlight.limits.bodyDeadline().toSeconds() + " s"));
+            respond(Problem.TOO_SLOW.response("the body did not arrive within "
+                    + inFlight.limits.bodyTimeout().toSeconds() + " s"));
         } else {
-            giveUp("the request timed out");
+            abandon("the request timed out");
         }
     }
 
     /**
      * Runs the action on the I/O thread after a short delay, even after the response, unless the server closes first.
      */
-    public void later(Runnable action) {
-        exchange.getIoThread().executeAfter(action, LATER_MILLIS, TimeUnit.MILLISECONDS);
+    public void runLater(Runnable action) {
+        exchange.getIoThread().executeAfter(action, DELAY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void onIoThread(Runnable action) {

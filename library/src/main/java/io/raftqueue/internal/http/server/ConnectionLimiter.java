@@ -16,14 +16,14 @@ import org.xnio.StreamConnection;
  * limit, a new connection evicts the one that has been idle longest.
  */
 final class ConnectionLimiter {
-    private static final int MOST = 16_384;
+    private static final int MAX_CONNECTIONS = 16_384;
 
     /** File descriptors reserved for other uses, if the process limit is high enough. */
-    private static final int OTHERS = 4_096;
+    private static final int RESERVED_DESCRIPTORS = 4_096;
 
     private static final long BUSY = Long.MAX_VALUE;
 
-    private final int most;
+    private final int maxConnections;
 
     /**
      * For each connection, the {@link System#nanoTime()} since which the server has been waiting for the client: to
@@ -31,31 +31,31 @@ final class ConnectionLimiter {
      */
     private final Map<StreamConnection, Long> idleSince = new ConcurrentHashMap<>();
 
-    ConnectionLimiter(int most) {
-        this.most = most;
+    ConnectionLimiter(int maxConnections) {
+        this.maxConnections = maxConnections;
     }
 
     /** Returns the default limit, derived from the file descriptor limit of the process. */
-    static int usualLimit() {
+    static int defaultLimit() {
         MBeanServer server = ManagementFactory.getPlatformMBeanServer();
         try {
             Object limit = server.getAttribute(
                     new ObjectName(ManagementFactory.OPERATING_SYSTEM_MXBEAN_NAME), "MaxFileDescriptorCount");
             if (!(limit instanceof Long number)) {
-                return MOST;
+                return MAX_CONNECTIONS;
             }
-            return (int) Math.max(16, Math.min(MOST, Math.max(number / 2, number - OTHERS)));
-        } catch (JMException notKnownHere) {
-            return MOST; // only Unix has this attribute
+            return (int) Math.max(16, Math.min(MAX_CONNECTIONS, Math.max(number / 2, number - RESERVED_DESCRIPTORS)));
+        } catch (JMException unsupported) {
+            return MAX_CONNECTIONS; // only Unix has this attribute
         }
     }
 
     /** Adds a connection. Returns false if all others are busy, in which case the caller must close it. */
     boolean admit(StreamConnection connection) {
-        if (idleSince.size() >= most) {
-            forgetClosed();
+        if (idleSince.size() >= maxConnections) {
+            removeClosed();
         }
-        if (idleSince.size() >= most && !closeIdlest()) {
+        if (idleSince.size() >= maxConnections && !evictIdlest()) {
             return false;
         }
         idleSince.put(connection, System.nanoTime());
@@ -68,25 +68,25 @@ final class ConnectionLimiter {
         idleSince.put(secure, System.nanoTime());
     }
 
-    void busy(HttpServerExchange exchange) {
+    void markBusy(HttpServerExchange exchange) {
         idleSince.computeIfPresent(of(exchange), (connection, since) -> BUSY);
     }
 
-    void idle(HttpServerExchange exchange) {
+    void markIdle(HttpServerExchange exchange) {
         idleSince.computeIfPresent(of(exchange), (connection, since) -> System.nanoTime());
     }
 
-    void forgetClosed() {
+    void removeClosed() {
         idleSince.keySet().removeIf(connection -> !connection.isOpen());
     }
 
-    private boolean closeIdlest() {
+    private boolean evictIdlest() {
         StreamConnection idlest = null;
         long since = BUSY;
         for (var entry : idleSince.entrySet()) {
-            long one = entry.getValue();
-            if (one != BUSY && (idlest == null || one - since < 0)) {
-                since = one;
+            long candidate = entry.getValue();
+            if (candidate != BUSY && (idlest == null || candidate - since < 0)) {
+                since = candidate;
                 idlest = entry.getKey();
             }
         }
@@ -94,7 +94,7 @@ final class ConnectionLimiter {
             return false;
         }
         if (!idleSince.remove(idlest, since)) {
-            return closeIdlest(); // a request arrived in the meantime
+            return evictIdlest(); // a request arrived in the meantime
         }
         IoUtils.safeClose(idlest);
         return true;

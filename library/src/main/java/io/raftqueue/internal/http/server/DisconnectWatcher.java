@@ -18,7 +18,7 @@ final class DisconnectWatcher {
 
     private final HttpServerConnection connection;
     private final StreamSourceConduit conduit;
-    private final Runnable hungUp;
+    private final Runnable onDisconnect;
 
     /**
      * The number of reads needed to see end of stream: over TLS, one per record, and Java sends an extra record before
@@ -30,21 +30,21 @@ final class DisconnectWatcher {
     private boolean closed;
 
     /** Whether pipelined data has filled the buffer, so that end of stream cannot be detected. */
-    private boolean blind;
+    private boolean bufferFull;
 
-    DisconnectWatcher(HttpServerConnection connection, Runnable hungUp) {
+    DisconnectWatcher(HttpServerConnection connection, Runnable onDisconnect) {
         this.connection = connection;
         this.conduit = connection.getOriginalSourceConduit();
-        this.hungUp = hungUp;
+        this.onDisconnect = onDisconnect;
         this.records = connection.getChannel() instanceof SslConnection ? TLS_RECORDS : 1;
     }
 
     void start() {
-        if (watching || blind || !connection.isOpen()) {
+        if (watching || bufferFull || !connection.isOpen()) {
             return;
         }
         watching = true;
-        source().setReadListener(channel -> look());
+        source().setReadListener(channel -> probe());
         conduit.resumeReads();
     }
 
@@ -63,19 +63,19 @@ final class DisconnectWatcher {
     /** Whether the client has closed its side. It may be gone, or may still be reading the response. */
     boolean hasClosed() {
         start();
-        for (int looks = 0; looks < records && !closed && !blind; looks++) {
-            look();
+        for (int probes = 0; probes < records && !closed && !bufferFull; probes++) {
+            probe();
         }
         stop();
         return closed;
     }
 
     /** Whether the client may have disconnected undetected. */
-    boolean isBlind() {
-        return blind;
+    boolean isBufferFull() {
+        return bufferFull;
     }
 
-    private void look() {
+    private void probe() {
         if (!watching) {
             return;
         }
@@ -91,13 +91,13 @@ final class DisconnectWatcher {
             int read = conduit.read(buffer);
             size += Math.max(0, read);
             if (read < 0) {
-                ended();
+                onEndOfStream();
             } else if (!buffer.hasRemaining()) {
-                blind = true;
+                bufferFull = true;
                 stop();
             }
         } catch (IOException e) {
-            ended(); // the connection was reset
+            onEndOfStream(); // the connection was reset
         } finally {
             buffer.position(0).limit(size);
             if (size == 0) {
@@ -107,9 +107,9 @@ final class DisconnectWatcher {
         }
     }
 
-    private void ended() {
+    private void onEndOfStream() {
         closed = true;
         stop();
-        hungUp.run();
+        onDisconnect.run();
     }
 }

@@ -37,7 +37,7 @@ final class HttpsPort {
     private static final byte HANDSHAKE = 0x16;
 
     /** The maximum number of concurrent handshakes. */
-    private static final int HANDSHAKES = 2;
+    private static final int HANDSHAKE_THREADS = 2;
 
     /** Must hold one TLS record. */
     private static final int BUFFER_BYTES = 17 << 10;
@@ -51,11 +51,11 @@ final class HttpsPort {
     private final ByteBufferPool buffers = new DefaultByteBufferPool(true, BUFFER_BYTES, -1, 4);
 
     /** Runs the CPU-intensive handshake tasks, which on an I/O thread would delay all other clients. */
-    private final ThreadPoolExecutor handshakes =
-            new ThreadPoolExecutor(HANDSHAKES, HANDSHAKES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+    private final ThreadPoolExecutor handshakes = new ThreadPoolExecutor(
+            HANDSHAKE_THREADS, HANDSHAKE_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                 Thread thread = new Thread(task, "raftqueue-http-handshake");
                 thread.setDaemon(true);
-                thread.setUncaughtExceptionHandler((ended, failure) -> handshakeFailed(failure));
+                thread.setUncaughtExceptionHandler((failedThread, failure) -> handshakeFailed(failure));
                 return thread;
             });
 
@@ -83,15 +83,15 @@ final class HttpsPort {
 
     /** Waits for the first byte, up to the idle timeout. Must be called on the connection's I/O thread. */
     void accept(StreamConnection connection) {
-        XnioExecutor.Key late = connection
+        XnioExecutor.Key timeout = connection
                 .getIoThread()
                 .executeAfter(
                         () -> IoUtils.safeClose(connection), UndertowServer.NO_REQUEST_MILLIS, TimeUnit.MILLISECONDS);
-        connection.getSourceChannel().setReadListener(readable -> begin(connection, late));
+        connection.getSourceChannel().setReadListener(readable -> begin(connection, timeout));
         connection.getSourceChannel().resumeReads();
     }
 
-    private void begin(StreamConnection connection, XnioExecutor.Key late) {
+    private void begin(StreamConnection connection, XnioExecutor.Key timeout) {
         PooledByteBuffer first = buffers.allocate();
         try {
             int read = connection.getSourceChannel().read(first.getBuffer());
@@ -99,7 +99,7 @@ final class HttpsPort {
                 first.close();
                 return;
             }
-            late.remove();
+            timeout.remove();
             connection.getSourceChannel().suspendReads();
             connection.getSourceChannel().setReadListener(null);
             if (read < 0) {
@@ -109,7 +109,7 @@ final class HttpsPort {
             }
         } catch (IOException e) {
             LOG.debug("a connection failed before its first byte", e);
-            late.remove();
+            timeout.remove();
             first.close();
             IoUtils.safeClose(connection);
             return;

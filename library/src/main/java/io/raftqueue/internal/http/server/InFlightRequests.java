@@ -14,40 +14,40 @@ import org.xnio.XnioIoThread;
 
 /** Tracks the requests in flight: bounds their number, checks their deadlines, and drains them on shutdown. */
 public final class InFlightRequests {
-    private static final int ROUND_MILLIS = 100;
+    private static final int CHECK_INTERVAL_MILLIS = 100;
 
     /** The final part of the shutdown timeout, reserved for responding to unfinished requests. */
-    private static final int LAST_ANSWERS_MILLIS = 500;
+    private static final int FINAL_RESPONSE_MILLIS = 500;
 
     final Limits limits;
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
     final BodyMemory memory;
 
     /** Bounds the memory of responses that clients have not read yet. */
-    final BodyMemory untaken;
+    final BodyMemory unreadResponses;
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicInteger waiting = new AtomicInteger();
 
-    private final AtomicLongArray answers = new AtomicLongArray(600);
+    private final AtomicLongArray responseCounts = new AtomicLongArray(600);
 
-    final BandwidthLimiter largeBodies = RequestBody.pace();
-    final BandwidthLimiter lingering = LingeringClose.pace();
+    final BandwidthLimiter largeBodies = RequestBody.newLimiter();
+    final BandwidthLimiter lingering = LingeringClose.newLimiter();
     private volatile boolean closing;
 
     InFlightRequests(Limits limits) {
         this.limits = limits;
         this.memory = new BodyMemory(limits.bodyMemory(), heap);
-        this.untaken = new BodyMemory(limits.bodyMemory(), heap);
+        this.unreadResponses = new BodyMemory(limits.bodyMemory(), heap);
     }
 
     /** Starts the periodic checks. They run on an I/O thread, so they need no thread of their own. */
-    XnioExecutor.Key begin(XnioIoThread thread) {
-        return thread.executeAtInterval(this::round, ROUND_MILLIS, TimeUnit.MILLISECONDS);
+    XnioExecutor.Key startChecks(XnioIoThread thread) {
+        return thread.executeAtInterval(this::checkAll, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    private void round() {
+    private void checkAll() {
         long now = System.nanoTime();
         for (Call call : calls) {
             call.check(now);
@@ -93,27 +93,27 @@ public final class InFlightRequests {
         return count.get();
     }
 
-    void answered(int status) {
-        answers.incrementAndGet(status);
+    void recordResponse(int status) {
+        responseCounts.incrementAndGet(status);
     }
 
     /** Returns the number of responses for each status that has been sent. */
-    public SortedMap<Integer, Long> answers() {
+    public SortedMap<Integer, Long> responseCounts() {
         var counted = new TreeMap<Integer, Long>();
-        for (int status = 0; status < answers.length(); status++) {
-            if (answers.get(status) > 0) {
-                counted.put(status, answers.get(status));
+        for (int status = 0; status < responseCounts.length(); status++) {
+            if (responseCounts.get(status) > 0) {
+                counted.put(status, responseCounts.get(status));
             }
         }
         return counted;
     }
 
-    boolean closing() {
+    boolean isClosing() {
         return closing;
     }
 
     /** Drops responses that clients are reading too slowly. Called when a response cannot get memory. */
-    void wantRoom() {
+    void evictSlowReaders() {
         long now = System.nanoTime();
         calls.forEach(call -> call.dropIfSlow(now));
     }
@@ -125,21 +125,21 @@ public final class InFlightRequests {
     synchronized void close(long millis) throws InterruptedException {
         closing = true;
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-        calls.forEach(Call::closing);
-        awaitNone(until - TimeUnit.MILLISECONDS.toNanos(LAST_ANSWERS_MILLIS));
-        calls.forEach(Call::abandoned);
-        awaitNone(until);
-        calls.forEach(Call::cutOff);
+        calls.forEach(Call::beginShutdown);
+        awaitDrained(until - TimeUnit.MILLISECONDS.toNanos(FINAL_RESPONSE_MILLIS));
+        calls.forEach(Call::abandonIfPending);
+        awaitDrained(until);
+        calls.forEach(Call::dropIfUnread);
         heap.close();
     }
 
-    private synchronized void awaitNone(long until) throws InterruptedException {
+    private synchronized void awaitDrained(long until) throws InterruptedException {
         while (count.get() > 0) {
-            long left = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
-            if (left <= 0) {
+            long remaining = TimeUnit.NANOSECONDS.toMillis(until - System.nanoTime());
+            if (remaining <= 0) {
                 return;
             }
-            wait(left);
+            wait(remaining);
         }
     }
 }

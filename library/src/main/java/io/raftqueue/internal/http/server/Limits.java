@@ -14,15 +14,15 @@ import java.time.Duration;
  * @param responseTimeout the time allowed for a client to read a complete response
  */
 public record Limits(
-        int bodyBytes, long bodyMemory, int requests, int connections, Duration bodyDeadline, Duration answerDeadline) {
+        int bodyBytes, long bodyMemory, int requests, int connections, Duration bodyTimeout, Duration responseTimeout) {
     public static final int DEFAULT_BODY_BYTES = 1 << 20;
 
-    public static Limits usual(int bodyBytes) {
+    public static Limits defaults(int bodyBytes) {
         return new Limits(
                 bodyBytes,
                 MemoryLimits.ofThisProcess().httpBodies(),
                 16_384,
-                ConnectionLimiter.usualLimit(),
+                ConnectionLimiter.defaultLimit(),
                 Duration.ofSeconds(30),
                 Duration.ofSeconds(30));
     }

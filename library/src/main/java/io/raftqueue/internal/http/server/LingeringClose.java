@@ -14,31 +14,31 @@ import org.xnio.conduits.StreamSourceConduit;
  * body for a limited time first, under a bandwidth limit shared by all such connections.
  */
 final class LingeringClose {
-    private static final long MOST_BYTES = 64 << 20;
-    private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MAX_BYTES = 64 << 20;
+    private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long BYTES_PER_SECOND = 16 << 20;
     private static final long BURST_BYTES = 2 << 20;
-    private static final int READS_IN_A_ROW = 16;
-    private static final int SOON_MILLIS = 10;
-    private static final int LATER_MILLIS = 200;
+    private static final int MAX_CONSECUTIVE_READS = 16;
+    private static final int POLL_MILLIS = 10;
+    private static final int THROTTLED_POLL_MILLIS = 200;
 
     /** Creates the bandwidth limiter that all lingering connections of one server share. */
-    static BandwidthLimiter pace() {
+    static BandwidthLimiter newLimiter() {
         return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
     }
 
     private final HttpServerExchange exchange;
     private final HttpServerConnection connection;
     private final StreamSourceConduit conduit;
-    private final BandwidthLimiter pace;
-    private final long begun = System.nanoTime();
+    private final BandwidthLimiter limiter;
+    private final long startNanos = System.nanoTime();
     private long total;
 
-    LingeringClose(HttpServerExchange exchange, BandwidthLimiter pace) {
+    LingeringClose(HttpServerExchange exchange, BandwidthLimiter limiter) {
         this.exchange = exchange;
         this.connection = (HttpServerConnection) exchange.getConnection();
         this.conduit = connection.getOriginalSourceConduit();
-        this.pace = pace;
+        this.limiter = limiter;
     }
 
     /** Must be called on the I/O thread, after the response is written. */
@@ -58,7 +58,7 @@ final class LingeringClose {
         boolean allowed = true;
         try (PooledByteBuffer pooled = connection.getByteBufferPool().allocate()) {
             // With TLS, a read also returns nothing while the next record is incomplete.
-            for (int reads = 0, empty = 0; reads < READS_IN_A_ROW && empty < 2 && allowed; reads++) {
+            for (int reads = 0, empty = 0; reads < MAX_CONSECUTIVE_READS && empty < 2 && allowed; reads++) {
                 pooled.getBuffer().clear();
                 int read = conduit.read(pooled.getBuffer());
                 if (read < 0) {
@@ -67,15 +67,15 @@ final class LingeringClose {
                 }
                 empty = read == 0 ? empty + 1 : 0;
                 total += read;
-                allowed = pace.allows(read);
+                allowed = limiter.allows(read);
             }
-            if (total > MOST_BYTES || System.nanoTime() - begun > LONGEST_NANOS || !connection.isOpen()) {
+            if (total > MAX_BYTES || System.nanoTime() - startNanos > MAX_NANOS || !connection.isOpen()) {
                 end();
                 return;
             }
             connection
                     .getIoThread()
-                    .executeAfter(this::discard, allowed ? SOON_MILLIS : LATER_MILLIS, TimeUnit.MILLISECONDS);
+                    .executeAfter(this::discard, allowed ? POLL_MILLIS : THROTTLED_POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (IOException | RuntimeException e) {
             end();
         }

@@ -28,47 +28,47 @@ import org.xnio.conduits.StreamSourceConduit;
 final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final byte[] NOTHING = {};
     // After this many reads, yield to the other connections of the thread.
-    private static final int READS_IN_A_ROW = 2;
+    private static final int MAX_CONSECUTIVE_READS = 2;
     private static final long BYTES_PER_SECOND = 128 << 20;
     private static final long BURST_BYTES = 16 << 20;
     private static final int PAUSE_MILLIS = 50;
 
     /** Receives the result of reading. Exactly one method is called, once. */
     public interface Outcome {
-        void arrived(byte[] body);
+        void onBody(byte[] body);
 
-        void refused(Response answer);
+        void onRejected(Response response);
 
         /** Called if the client has disconnected. */
-        void broken();
+        void onDisconnect();
     }
 
     private final HttpServerExchange exchange;
     private final int limit;
     private final BodyMemory memory;
-    private final BandwidthLimiter pace;
+    private final BandwidthLimiter limiter;
     private final Outcome outcome;
     private byte[] bytes = NOTHING;
     private int size;
-    private int room;
+    private int capacity;
 
     /**
      * The declared length, or else the limit. Caps growth so that the final array fits exactly and needs no further
      * copy.
      */
-    private int most;
+    private int maxCapacity;
 
     /** Null until reading first has to wait. */
-    private @Nullable StreamSourceChannel listenedTo;
+    private @Nullable StreamSourceChannel channel;
 
     private boolean done;
 
-    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, BandwidthLimiter pace, Outcome outcome) {
+    RequestBody(HttpServerExchange exchange, int limit, BodyMemory memory, BandwidthLimiter limiter, Outcome outcome) {
         this.exchange = exchange;
         this.limit = limit;
-        this.most = limit;
+        this.maxCapacity = limit;
         this.memory = memory;
-        this.pace = pace;
+        this.limiter = limiter;
         this.outcome = outcome;
     }
 
@@ -76,17 +76,17 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
      * Creates the bandwidth limiter that all large bodies of one server share, so that they cannot saturate both I/O
      * threads.
      */
-    static BandwidthLimiter pace() {
+    static BandwidthLimiter newLimiter() {
         return new BandwidthLimiter(BYTES_PER_SECOND, BURST_BYTES);
     }
 
     void start() {
-        String announced = exchange.getRequestHeaders().getFirst(Headers.CONTENT_LENGTH);
-        if (announced != null && (announced.length() > 18 || Long.parseLong(announced) > limit)) {
+        String declaredLength = exchange.getRequestHeaders().getFirst(Headers.CONTENT_LENGTH);
+        if (declaredLength != null && (declaredLength.length() > 18 || Long.parseLong(declaredLength) > limit)) {
             tooLarge();
             return;
         }
-        most = announced == null ? limit : Integer.parseInt(announced);
+        maxCapacity = declaredLength == null ? limit : Integer.parseInt(declaredLength);
         if (HttpContinue.requiresContinueResponse(exchange)) {
             HttpContinue.sendContinueResponse(exchange, new IoCallback() {
                 @Override
@@ -96,7 +96,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
 
                 @Override
                 public void onException(HttpServerExchange exchange, Sender sender, IOException exception) {
-                    end(outcome::broken);
+                    end(outcome::onDisconnect);
                 }
             });
         } else {
@@ -106,8 +106,8 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
 
     void stop() {
         done = true;
-        if (listenedTo != null) {
-            listenedTo.suspendReads();
+        if (channel != null) {
+            channel.suspendReads();
         }
     }
 
@@ -127,14 +127,14 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                 exchange.getConnection().getByteBufferPool().allocate()) {
             ByteBuffer buffer = pooled.getBuffer();
             int before = size;
-            for (int reads = 0; reads < READS_IN_A_ROW; reads++) {
+            for (int reads = 0; reads < MAX_CONSECUTIVE_READS; reads++) {
                 buffer.clear();
                 int read = source.read(buffer);
                 if (read < 0) {
-                    byte[] whole = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
+                    byte[] body = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
                     bytes = NOTHING;
                     keepReadsResumed();
-                    end(() -> outcome.arrived(whole));
+                    end(() -> outcome.onBody(body));
                     return;
                 }
                 if (read == 0) {
@@ -144,9 +144,9 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                     return;
                 }
             }
-            listenedTo = source;
+            channel = source;
             source.getReadSetter().set(this);
-            if (size > BodyMemory.SMALL && !pace.allows(size - before)) {
+            if (size > BodyMemory.SMALL && !limiter.allows(size - before)) {
                 source.suspendReads();
                 exchange.getIoThread().executeAfter(() -> handleEvent(source), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } else {
@@ -156,9 +156,10 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             if (exchange.getConnection().isOpen()) {
                 // Not 400, which would tell a retrying client that the content is invalid and that no attempt was
                 // applied.
-                end(() -> outcome.refused(Problem.HUNG_UP.answer("the body ended early: " + e.getMessage())));
+                end(() -> outcome.onRejected(
+                        Problem.CLIENT_DISCONNECTED.response("the body ended early: " + e.getMessage())));
             } else {
-                end(outcome::broken);
+                end(outcome::onDisconnect);
             }
         }
     }
@@ -170,49 +171,49 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
      */
     private void keepReadsResumed() {
         var connection = (HttpServerConnection) exchange.getConnection();
-        if (listenedTo == null && connection.getExtraBytes() == null && !HttpsPort.isSecure(exchange)) {
+        if (channel == null && connection.getExtraBytes() == null && !HttpsPort.isSecure(exchange)) {
             StreamSourceConduit conduit = connection.getOriginalSourceConduit();
-            connection.getChannel().getSourceChannel().setReadListener(more -> conduit.suspendReads());
+            connection.getChannel().getSourceChannel().setReadListener(incoming -> conduit.suspendReads());
             conduit.resumeReads();
         }
     }
 
     private boolean append(ByteBuffer buffer) {
-        int more = buffer.remaining();
-        if (more > limit - size) {
+        int incoming = buffer.remaining();
+        if (incoming > limit - size) {
             tooLarge();
             return false;
         }
-        if (size + more > bytes.length) {
-            int larger = Math.min(most, Math.max(size + more, 2 * bytes.length));
-            if (!memory.reserve(room, larger)) {
-                end(() -> outcome.refused(Problem.OVERLOADED.answer(
+        if (size + incoming > bytes.length) {
+            int newCapacity = Math.min(maxCapacity, Math.max(size + incoming, 2 * bytes.length));
+            if (!memory.reserve(capacity, newCapacity)) {
+                end(() -> outcome.onRejected(Problem.OVERLOADED.response(
                         "too many large bodies are in flight on this node: retry, or use another node")));
                 return false;
             }
-            room = larger;
-            bytes = Arrays.copyOf(bytes, room);
+            capacity = newCapacity;
+            bytes = Arrays.copyOf(bytes, capacity);
         }
-        buffer.get(bytes, size, more);
-        size += more;
+        buffer.get(bytes, size, incoming);
+        size += incoming;
         return true;
     }
 
     /** Releases the memory reserved for the body. */
     void release() {
-        memory.reserve(room, 0);
-        room = 0;
+        memory.reserve(capacity, 0);
+        capacity = 0;
     }
 
     private void tooLarge() {
-        end(() -> outcome.refused(
-                Problem.TOO_LARGE.answer("the body is over the limit of " + limit + " bytes; nothing was stored")));
+        end(() -> outcome.onRejected(
+                Problem.TOO_LARGE.response("the body is over the limit of " + limit + " bytes; nothing was stored")));
     }
 
-    private void end(Runnable how) {
+    private void end(Runnable callback) {
         if (!done) {
             stop();
-            how.run();
+            callback.run();
         }
     }
 }

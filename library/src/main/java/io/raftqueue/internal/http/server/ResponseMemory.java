@@ -10,7 +10,7 @@ import io.raftqueue.internal.http.Problem;
 public final class ResponseMemory {
     private final InFlightRequests inFlight;
 
-    /** The bytes that {@link InFlightRequests#untaken} counts for this response. */
+    /** The bytes that {@link InFlightRequests#unreadResponses} counts for this response. */
     @GuardedBy("this")
     private int reserved;
 
@@ -58,9 +58,9 @@ public final class ResponseMemory {
     @GuardedBy("this")
     private void reserve(long bytes) {
         int after = (int) Math.min(Integer.MAX_VALUE, bytes);
-        if (!inFlight.untaken.reserve(reserved, after)) {
-            inFlight.wantRoom();
-            throw Problem.OVERLOADED.refuse(
+        if (!inFlight.unreadResponses.reserve(reserved, after)) {
+            inFlight.evictSlowReaders();
+            throw Problem.OVERLOADED.reject(
                     "too many large responses are in flight on this node, and their clients are slow to "
                             + "read them; nothing was removed: retry, or use another node");
         }

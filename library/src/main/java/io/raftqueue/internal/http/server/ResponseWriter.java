@@ -16,12 +16,12 @@ import java.util.concurrent.TimeUnit;
  * single large buffer would be copied repeatedly for a slow client.
  */
 final class ResponseWriter implements IoCallback {
-    private static final int REFUSAL_MILLIS = 100;
+    private static final int RESET_WAIT_MILLIS = 100;
 
-    private final Deque<ByteBuffer> pieces = new ArrayDeque<>();
-    private final boolean doubtful;
-    private final Runnable sent;
-    private final Runnable broken;
+    private final Deque<ByteBuffer> chunks = new ArrayDeque<>();
+    private final boolean maybeDisconnected;
+    private final Runnable onSent;
+    private final Runnable onDisconnect;
 
     /**
      * @param maybeDisconnected whether the client closed its side before the response. If it is gone, its host resets
@@ -29,21 +29,21 @@ final class ResponseWriter implements IoCallback {
      *     complete until this is known
      * @param onDisconnect runs if the client has disconnected
      */
-    ResponseWriter(List<byte[]> body, boolean doubtful, Runnable sent, Runnable broken) {
+    ResponseWriter(List<byte[]> body, boolean maybeDisconnected, Runnable onSent, Runnable onDisconnect) {
         for (byte[] bytes : body) {
-            for (int from = 0; from < bytes.length; from += ResponseBuffer.PIECE) {
-                pieces.add(ByteBuffer.wrap(bytes, from, Math.min(ResponseBuffer.PIECE, bytes.length - from)));
+            for (int from = 0; from < bytes.length; from += ResponseBuffer.CHUNK_BYTES) {
+                chunks.add(ByteBuffer.wrap(bytes, from, Math.min(ResponseBuffer.CHUNK_BYTES, bytes.length - from)));
             }
         }
-        if (doubtful && !pieces.isEmpty()) {
-            ByteBuffer end = pieces.removeLast();
+        if (maybeDisconnected && !chunks.isEmpty()) {
+            ByteBuffer end = chunks.removeLast();
             int last = end.limit() - 1;
-            pieces.add(end.slice(end.position(), last - end.position()));
-            pieces.add(end.slice(last, 1));
+            chunks.add(end.slice(end.position(), last - end.position()));
+            chunks.add(end.slice(last, 1));
         }
-        this.doubtful = doubtful;
-        this.sent = sent;
-        this.broken = broken;
+        this.maybeDisconnected = maybeDisconnected;
+        this.onSent = onSent;
+        this.onDisconnect = onDisconnect;
     }
 
     void start(HttpServerExchange exchange) {
@@ -51,16 +51,16 @@ final class ResponseWriter implements IoCallback {
     }
 
     private void next(Sender sender) {
-        ByteBuffer piece = pieces.poll();
-        sender.send(piece == null ? ByteBuffer.allocate(0) : piece, this);
+        ByteBuffer chunk = chunks.poll();
+        sender.send(chunk == null ? ByteBuffer.allocate(0) : chunk, this);
     }
 
     @Override
     public void onComplete(HttpServerExchange exchange, Sender sender) {
-        if (pieces.isEmpty()) {
-            sent.run();
-        } else if (doubtful && pieces.size() == 1) {
-            exchange.getIoThread().executeAfter(() -> next(sender), REFUSAL_MILLIS, TimeUnit.MILLISECONDS);
+        if (chunks.isEmpty()) {
+            onSent.run();
+        } else if (maybeDisconnected && chunks.size() == 1) {
+            exchange.getIoThread().executeAfter(() -> next(sender), RESET_WAIT_MILLIS, TimeUnit.MILLISECONDS);
         } else {
             next(sender);
         }
@@ -68,6 +68,6 @@ final class ResponseWriter implements IoCallback {
 
     @Override
     public void onException(HttpServerExchange exchange, Sender sender, IOException exception) {
-        broken.run();
+        onDisconnect.run();
     }
 }

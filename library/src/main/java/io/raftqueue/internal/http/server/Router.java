@@ -27,7 +27,7 @@ record Router(
         AccessControl accessControl)
         implements HttpHandler {
     /** The body limit for unauthenticated clients. */
-    private static final int STRANGERS_BYTES = 1 << 10;
+    private static final int UNAUTHENTICATED_BODY_BYTES = 1 << 10;
 
     @Override
     public void handleRequest(HttpServerExchange exchange) {
@@ -37,17 +37,17 @@ record Router(
 
     private void begin(HttpServerExchange exchange) {
         Uri uri = new Uri(List.of(), List.of());
-        Problem.Refusal malformed = null;
+        Problem.Rejection malformed = null;
         try {
             // Undertow strips everything after a semicolon, but a proxy in front of it may not, and would see a
             // different path.
             if (exchange.getRequestURI().indexOf(';') >= 0
                     || !exchange.getPathParameters().isEmpty()) {
-                throw Problem.MALFORMED.refuse("the path has a semicolon");
+                throw Problem.MALFORMED.reject("the path has a semicolon");
             }
             uri = Uri.parse(exchange.getRequestPath(), exchange.getQueryString());
-        } catch (Problem.Refusal refusal) {
-            malformed = refusal;
+        } catch (Problem.Rejection rejection) {
+            malformed = rejection;
         }
         // The route is looked up first, so that every rejection uses its error format.
         List<String> path = uri.path().isEmpty() && CsrfFilter.wantsHtml(exchange) ? routes.homePage() : uri.path();
@@ -56,48 +56,48 @@ record Router(
         ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
         var call = new Call(exchange, uri, inFlight, errorFormat);
         if (!inFlight.enter(call, found != null && found.has(Route.Trait.ALWAYS_ADMITTED))) {
-            call.answer(Problem.OVERLOADED.answer("too many requests are in flight on this node (" + inFlight.count()
+            call.respond(Problem.OVERLOADED.response("too many requests are in flight on this node (" + inFlight.count()
                     + "): retry, or use another node"));
             return;
         }
-        exchange.addExchangeCompleteListener((ended, next) -> {
-            call.ended();
+        exchange.addExchangeCompleteListener((completed, next) -> {
+            call.onComplete();
             inFlight.leave(call);
-            accessControl.left(call);
+            accessControl.onComplete(call);
             next.proceed();
         });
-        accessControl.meet(call);
+        accessControl.authenticate(call);
         Route route;
         try {
             accessControl.checkSecure(call, exchange);
-            route = malformed == null ? checked(call, exchange, path, found) : refusal(malformed, errorFormat);
+            route = malformed == null ? validate(call, exchange, path, found) : rejectingRoute(malformed, errorFormat);
             call.permission(route.permission());
-            accessControl.admit(call, route.permission(), exchange);
-        } catch (Problem.Refusal refusal) {
-            if (call.principal().isStranger()) {
-                call.answer(refusal.answer());
+            accessControl.authorize(call, route.permission(), exchange);
+        } catch (Problem.Rejection rejection) {
+            if (call.principal().isUnauthenticated()) {
+                call.respond(rejection.response());
                 return;
             }
-            route = refusal(refusal, errorFormat);
+            route = rejectingRoute(rejection, errorFormat);
             call.permission(route.permission());
         }
         Call.Handler handler = route.handler();
-        int limit = call.principal().isStranger() ? STRANGERS_BYTES : route.bodyLimit();
-        call.run(limit, working -> answered(exchange, handler, working));
+        int limit = call.principal().isUnauthenticated() ? UNAUTHENTICATED_BODY_BYTES : route.bodyLimit();
+        call.run(limit, readyCall -> runHandler(exchange, handler, readyCall));
     }
 
     /**
      * Runs the handler with the connection marked busy. A connection may be evicted only while it waits for the client.
      */
-    private CompletableFuture<Response> answered(HttpServerExchange exchange, Call.Handler handler, Call call) {
-        connections.busy(exchange);
+    private CompletableFuture<Response> runHandler(HttpServerExchange exchange, Call.Handler handler, Call call) {
+        connections.markBusy(exchange);
         try {
-            return handler.handle(call).whenComplete((answer, failure) -> {
-                connections.idle(exchange);
-                accessControl.audit(call, exchange, failure == null ? answer : Problem.of(failure));
+            return handler.handle(call).whenComplete((response, failure) -> {
+                connections.markIdle(exchange);
+                accessControl.audit(call, exchange, failure == null ? response : Problem.of(failure));
             });
         } catch (RuntimeException | Error e) {
-            connections.idle(exchange);
+            connections.markIdle(exchange);
             throw e;
         }
     }
@@ -106,9 +106,9 @@ record Router(
      * Returns a route that rejects the request but reads the body, up to the limit, so that the connection can be
      * reused.
      */
-    private Route refusal(Problem.Refusal refusal, ErrorFormat errorFormat) {
+    private Route rejectingRoute(Problem.Rejection rejection, ErrorFormat errorFormat) {
         return new Route(
-                call -> CompletableFuture.completedFuture(refusal.answer()),
+                call -> CompletableFuture.completedFuture(rejection.response()),
                 Permission.PUBLIC,
                 errorFormat,
                 routes.bodyLimit(),
@@ -119,15 +119,15 @@ record Router(
      * Must be called after the call has been counted: then either this sees the shutdown, or the shutdown waits for the
      * call.
      */
-    private Route checked(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
-        if (inFlight.closing()) {
-            throw Problem.CLOSING.refuse("this node is shutting down: use another one");
+    private Route validate(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
+        if (inFlight.isClosing()) {
+            throw Problem.CLOSING.reject("this node is shutting down: use another one");
         }
         if (route == null || !route.has(Route.Trait.CROSS_SITE)) {
             csrfFilter.check(
                     exchange,
                     route != null && route.has(Route.Trait.UNSAFE_GET),
-                    call.isSecure() || !call.principal().free());
+                    call.isSecure() || !call.principal().unrestricted());
         }
         checkEncoding(exchange, Headers.CONTENT_ENCODING, "identity");
         checkEncoding(exchange, Headers.TRANSFER_ENCODING, "chunked");
@@ -141,8 +141,8 @@ record Router(
     private static void checkEncoding(HttpServerExchange exchange, HttpString header, String plain) {
         for (String encoding : exchange.getRequestHeaders().eachValue(header)) {
             if (!encoding.trim().equalsIgnoreCase(plain)) {
-                throw Problem.ENCODED.refuse(
-                        "the body has " + header + " " + Uri.shortened(encoding)
+                throw Problem.ENCODED.reject(
+                        "the body has " + header + " " + Uri.abbreviate(encoding)
                                 + "; nothing was stored: send it without encoding",
                         "Accept-Encoding",
                         "identity");

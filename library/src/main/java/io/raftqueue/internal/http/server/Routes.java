@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class Routes {
     private static final String ANY = "{}";
 
-    private record Place(List<String> pattern, Map<String, Route> methods) {
+    private record Resource(List<String> pattern, Map<String, Route> methods) {
         Set<String> listedMethods() {
             var listed = new TreeSet<>(methods.keySet());
             listed.removeIf(
@@ -25,8 +25,8 @@ public final class Routes {
     }
 
     private final int bodyLimit;
-    private final Map<List<String>, Place> literal = new HashMap<>();
-    private final List<Place> withAny = new ArrayList<>();
+    private final Map<List<String>, Resource> literal = new HashMap<>();
+    private final List<Resource> withWildcard = new ArrayList<>();
     private List<String> homePage = List.of();
 
     public Routes(int bodyLimit) {
@@ -40,15 +40,15 @@ public final class Routes {
 
     public void add(String method, String path, Route route) {
         List<String> pattern = segments(path);
-        Place place = literal.get(pattern);
-        if (place == null) {
-            place = new Place(pattern, new LinkedHashMap<>());
-            literal.put(pattern, place);
+        Resource resource = literal.get(pattern);
+        if (resource == null) {
+            resource = new Resource(pattern, new LinkedHashMap<>());
+            literal.put(pattern, resource);
             if (pattern.contains(ANY)) {
-                withAny.add(place);
+                withWildcard.add(resource);
             }
         }
-        if (place.methods().putIfAbsent(method, route) != null) {
+        if (resource.methods().putIfAbsent(method, route) != null) {
             throw new IllegalStateException(method + " " + path + " is registered twice");
         }
     }
@@ -69,35 +69,35 @@ public final class Routes {
     /** Returns the listed methods of each path. Visible for testing. */
     public Map<String, Set<String>> served() {
         var served = new HashMap<String, Set<String>>();
-        literal.forEach((pattern, place) -> served.put("/" + String.join("/", pattern), place.listedMethods()));
+        literal.forEach((pattern, resource) -> served.put("/" + String.join("/", pattern), resource.listedMethods()));
         return served;
     }
 
     /** Returns the route of a request, or null if there is none. */
     @Nullable
     Route find(String method, List<String> path) {
-        Place place = place(path);
-        return place == null ? null : place.methods().get(method);
+        Resource resource = findResource(path);
+        return resource == null ? null : resource.methods().get(method);
     }
 
     /** Returns the 404 or 405 for a request that has no route. */
-    Problem.Refusal noRoute(List<String> path) {
-        Place place = place(path);
-        if (place == null) {
-            return Problem.NOT_FOUND.refuse("nothing is served at this path; GET / lists the endpoints");
+    Problem.Rejection noRoute(List<String> path) {
+        Resource resource = findResource(path);
+        if (resource == null) {
+            return Problem.NOT_FOUND.reject("nothing is served at this path; GET / lists the endpoints");
         }
-        String allowed = String.join(", ", place.listedMethods());
-        return Problem.METHOD.refuse("this path takes " + allowed, "Allow", allowed);
+        String allowed = String.join(", ", resource.listedMethods());
+        return Problem.METHOD.reject("this path takes " + allowed, "Allow", allowed);
     }
 
-    private @Nullable Place place(List<String> path) {
-        Place exact = literal.get(path);
+    private @Nullable Resource findResource(List<String> path) {
+        Resource exact = literal.get(path);
         if (exact != null && !exact.pattern().contains(ANY)) {
             return exact;
         }
-        for (Place place : withAny) {
-            if (matches(place.pattern(), path)) {
-                return place;
+        for (Resource resource : withWildcard) {
+            if (matches(resource.pattern(), path)) {
+                return resource;
             }
         }
         return null;

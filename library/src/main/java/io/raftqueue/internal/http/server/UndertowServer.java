@@ -42,7 +42,7 @@ import org.xnio.channels.AcceptingChannel;
 /** Runs Undertow's listener on a dedicated XNIO worker, to keep the thread count low and allow graceful shutdown. */
 public record UndertowServer(
         XnioWorker worker,
-        List<XnioExecutor.Key> rounds,
+        List<XnioExecutor.Key> periodicTasks,
         AcceptingChannel<StreamConnection> acceptor,
         HttpOpenListener listener,
         ByteBufferPool buffers,
@@ -60,16 +60,16 @@ public record UndertowServer(
     private static final int SEND_BUFFER_BYTES = 128 << 10;
 
     /** The maximum size of a message's headers, plus an allowance for ordinary HTTP headers. */
-    private static final int LONGEST_HEAD_BYTES = (64 + 16) << 10;
+    private static final int MAX_HEADER_BYTES = (64 + 16) << 10;
 
-    private static final int MOST_HEADERS = 200;
+    private static final int MAX_HEADERS = 200;
     static final int NO_REQUEST_MILLIS = 120_000;
     private static final int CLOSE_MILLIS = 5_000;
-    private static final int NOT_ADMITTED_YET = 64;
+    private static final int ACCEPT_HEADROOM = 64;
 
     private static final OptionMap SERVER = OptionMap.builder()
-            .set(UndertowOptions.MAX_HEADER_SIZE, LONGEST_HEAD_BYTES)
-            .set(UndertowOptions.MAX_HEADERS, MOST_HEADERS)
+            .set(UndertowOptions.MAX_HEADER_SIZE, MAX_HEADER_BYTES)
+            .set(UndertowOptions.MAX_HEADERS, MAX_HEADERS)
             .set(UndertowOptions.MAX_PARAMETERS, 100)
             .set(UndertowOptions.MAX_COOKIES, 100)
             // RequestBody limits the bodies.
@@ -114,23 +114,24 @@ public record UndertowServer(
             var routes = new Routes(limits.bodyBytes());
             XnioIoThread thread = worker.getIoThread();
             XnioWorker blocking = worker;
-            var rounds = new ArrayList<XnioExecutor.Key>();
-            Protocol.Scheduler scheduler = (seconds, task) ->
-                    rounds.add(thread.executeAtInterval(() -> unlessClosed(blocking, task), seconds, TimeUnit.SECONDS));
+            var periodicTasks = new ArrayList<XnioExecutor.Key>();
+            Protocol.Scheduler scheduler = (seconds, task) -> periodicTasks.add(
+                    thread.executeAtInterval(() -> executeUnlessClosed(blocking, task), seconds, TimeUnit.SECONDS));
             Function<Call, String> baseUrl = call ->
                     (call.isSecure() ? "https://" : "http://") + (listen.host().isEmpty() ? call.reachedAt() : address);
             var context = new Protocol.Context(routes, inFlight, accessControl, blocking, baseUrl, scheduler);
             protocols.forEach(protocol -> protocol.install(context));
-            var known = new HashSet<>(names);
-            known.add(listen.host());
-            listener.setRootHandler(new Router(routes, inFlight, connections, new CsrfFilter(known), accessControl));
-            rounds.add(inFlight.begin(thread));
-            rounds.add(thread.executeAtInterval(connections::forgetClosed, 1, TimeUnit.SECONDS));
-            scheduler.every(1, () -> accessControl.look(node));
+            var hostNames = new HashSet<>(names);
+            hostNames.add(listen.host());
+            listener.setRootHandler(
+                    new Router(routes, inFlight, connections, new CsrfFilter(hostNames), accessControl));
+            periodicTasks.add(inFlight.startChecks(thread));
+            periodicTasks.add(thread.executeAtInterval(connections::removeClosed, 1, TimeUnit.SECONDS));
+            scheduler.every(1, () -> accessControl.refresh(node));
             acceptor.resumeAccepts();
             return new UndertowServer(
                     worker,
-                    rounds,
+                    periodicTasks,
                     acceptor,
                     listener,
                     buffers,
@@ -152,9 +153,9 @@ public record UndertowServer(
     }
 
     /** A periodic task may fire just before it is cancelled. XNIO would log the rejection as an error. */
-    private static void unlessClosed(XnioWorker worker, Runnable round) {
+    private static void executeUnlessClosed(XnioWorker worker, Runnable task) {
         try {
-            worker.execute(round);
+            worker.execute(task);
         } catch (RejectedExecutionException e) {
             LOG.debug("the server is closed", e);
         }
@@ -199,7 +200,7 @@ public record UndertowServer(
                 .set(Options.SEND_BUFFER, SEND_BUFFER_BYTES)
                 // XNIO accepts connections before the limiter can reject them. Without this limit, a burst would
                 // exhaust the file descriptors.
-                .set(Options.CONNECTION_HIGH_WATER, limits.connections() + NOT_ADMITTED_YET)
+                .set(Options.CONNECTION_HIGH_WATER, limits.connections() + ACCEPT_HEADROOM)
                 .getMap();
         return (AcceptingChannel<StreamConnection>)
                 (AcceptingChannel<?>) worker.createStreamConnectionServer(socketAddress, accept, options);
@@ -233,7 +234,7 @@ public record UndertowServer(
     }
 
     /** Returns the number of requests whose response has not been sent completely. */
-    public int underWay() {
+    public int inFlightCount() {
         return inFlight.count();
     }
 
@@ -259,7 +260,7 @@ public record UndertowServer(
 
     private boolean stopWorker() {
         try {
-            rounds.forEach(XnioExecutor.Key::remove);
+            periodicTasks.forEach(XnioExecutor.Key::remove);
             listener.closeConnections();
             worker.shutdown();
             if (!worker.awaitTermination(1, TimeUnit.SECONDS)) {

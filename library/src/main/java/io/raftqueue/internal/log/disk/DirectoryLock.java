@@ -47,28 +47,28 @@ final class DirectoryLock {
     }
 
     /** Tries to acquire the lock. Returns null on success, otherwise a description of the current owner. */
-    synchronized @Nullable String take(String owner) throws IOException {
+    synchronized @Nullable String tryAcquire(String owner) throws IOException {
         if (file != null) {
             return null;
         }
         Path real = directory.toRealPath();
-        String here = OWNERS.putIfAbsent(real, owner);
-        if (here != null) {
-            return here;
+        String localOwner = OWNERS.putIfAbsent(real, owner);
+        if (localOwner != null) {
+            return localOwner;
         }
         owned = real;
-        boolean taken = false;
+        boolean acquired = false;
         try {
             FileChannel process = lockInThisProcess();
             if (process == null) {
                 return otherApplication();
             }
             inThisProcess = process;
-            String elsewhere = lockFile(owner);
-            taken = elsewhere == null;
-            return elsewhere;
+            String otherOwner = lockFile(owner);
+            acquired = otherOwner == null;
+            return otherOwner;
         } finally {
-            if (!taken) {
+            if (!acquired) {
                 release();
             }
         }
@@ -77,9 +77,9 @@ final class DirectoryLock {
     /** Returns a description of the owner, or null if the lock is free. Has no lasting effect. */
     synchronized @Nullable String holder() throws IOException {
         Path lockFile = directory.resolve(FILE);
-        String here = OWNERS.get(directory.toRealPath());
-        if (here != null || !Files.isRegularFile(lockFile, LinkOption.NOFOLLOW_LINKS)) {
-            return here;
+        String localOwner = OWNERS.get(directory.toRealPath());
+        if (localOwner != null || !Files.isRegularFile(lockFile, LinkOption.NOFOLLOW_LINKS)) {
+            return localOwner;
         }
         try (FileChannel process = lockInThisProcess()) {
             if (process == null) {
@@ -117,7 +117,7 @@ final class DirectoryLock {
     private @Nullable String lockFile(String owner) throws IOException {
         Path path = directory.resolve(FILE);
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-            makeFile(path);
+            createLockFile(path);
         }
         FileChannel channel = NioFile.channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
         FileLock lock = null;
@@ -136,7 +136,7 @@ final class DirectoryLock {
         return null;
     }
 
-    private void makeFile(Path path) throws IOException {
+    private void createLockFile(Path path) throws IOException {
         try {
             NioFile.create(path, posix);
         } catch (FileAlreadyExistsException e) {
@@ -149,7 +149,8 @@ final class DirectoryLock {
             channel.truncate(0);
             channel.write(ByteBuffer.wrap((owner + "\n").getBytes(StandardCharsets.UTF_8)), 0);
         } catch (IOException e) {
-            if (!(DiskErrors.ofWrite(e) instanceof DiskFullException)) { // on a full disk the lock file stays empty
+            if (!(DiskErrors.translateWriteError(e)
+                    instanceof DiskFullException)) { // on a full disk the lock file stays empty
                 throw e;
             }
         }

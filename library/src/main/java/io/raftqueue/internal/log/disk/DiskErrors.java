@@ -16,25 +16,25 @@ final class DiskErrors {
     /** A Linux device that is always full. */
     private static final Path FULL = Path.of("/dev/full");
 
-    private static final String NO_ROOM = "no space left";
+    private static final String NO_SPACE = "no space left";
     /** The ENOSPC message in this process's locale. Probed at startup, while a descriptor is available. */
-    private static final String NO_ROOM_HERE = learn();
+    private static final String NO_SPACE_LOCALIZED = probeNoSpaceMessage();
 
     private DiskErrors() {}
 
     /** Preloads the classes needed here, because none can be loaded once descriptors are exhausted. */
     static void load() {
-        ofName(new DiskFullException(NO_ROOM_HERE));
-        ofName(new IOException(FULL.toString()));
+        translateOpenError(new DiskFullException(NO_SPACE_LOCALIZED));
+        translateOpenError(new IOException(FULL.toString()));
     }
 
-    private static String learn() {
+    private static String probeNoSpaceMessage() {
         try (FileChannel full = FileChannel.open(FULL, StandardOpenOption.WRITE)) {
             full.write(ByteBuffer.allocate(1));
-            return NO_ROOM;
+            return NO_SPACE;
         } catch (IOException e) {
             return e instanceof FileSystemException
-                    ? NO_ROOM
+                    ? NO_SPACE
                     : reason(e); // a FileSystemException means that the device does not exist
         }
     }
@@ -46,17 +46,17 @@ final class DiskErrors {
     }
 
     /** Translates a write or fsync error to a {@link DiskFullException} if the disk or a quota is full. */
-    static IOException ofWrite(IOException e) {
+    static IOException translateWriteError(IOException e) {
         String reason = reason(e);
         // No device can provoke EDQUOT, but its message contains "quota" in most languages.
-        boolean full = reason.contains(NO_ROOM) || reason.contains(NO_ROOM_HERE) || reason.contains("quota");
+        boolean full = reason.contains(NO_SPACE) || reason.contains(NO_SPACE_LOCALIZED) || reason.contains("quota");
         return full ? new DiskFullException(String.valueOf(e.getMessage()), e) : e;
     }
 
     /** Translates the error of creating, renaming or opening a file, which may also fail for lack of a descriptor. */
-    static IOException ofName(IOException e) {
-        IOException translated = ofWrite(e);
-        return translated == e && Descriptors.areLacking(e)
+    static IOException translateOpenError(IOException e) {
+        IOException translated = translateWriteError(e);
+        return translated == e && FileDescriptors.areExhausted(e)
                 ? DiskFullException.withoutDescriptor(String.valueOf(e.getMessage()), e)
                 : translated;
     }

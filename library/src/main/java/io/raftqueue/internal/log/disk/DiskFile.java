@@ -37,7 +37,7 @@ public interface DiskFile extends AutoCloseable {
     }
 
     /** Like {@link #writeFully}, but returns false on a full disk, in which case the write may be partial. */
-    default boolean writeIfRoom(ByteBuffer source, long position) throws IOException {
+    default boolean tryWrite(ByteBuffer source, long position) throws IOException {
         try {
             writeFully(source, position);
             return true;
@@ -47,7 +47,7 @@ public interface DiskFile extends AutoCloseable {
     }
 
     /** Like {@link #force}, but returns false on a full disk, in which case a power loss may undo earlier writes. */
-    default boolean forceIfRoom() throws IOException {
+    default boolean tryForce() throws IOException {
         try {
             force();
             return true;

@@ -7,11 +7,11 @@ import org.jspecify.annotations.Nullable;
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private final boolean forWantOfRoom;
+    private final boolean outOfSpace;
 
-    private DiskFullException(String message, @Nullable Throwable cause, boolean forWantOfRoom) {
+    private DiskFullException(String message, @Nullable Throwable cause, boolean outOfSpace) {
         super(message, cause);
-        this.forWantOfRoom = forWantOfRoom;
+        this.outOfSpace = outOfSpace;
     }
 
     public DiskFullException(String message, Throwable cause) {
@@ -30,7 +30,7 @@ public final class DiskFullException extends IOException {
      * Whether the disk is out of space. False if the process has too many open files, where deleting files does not
      * help.
      */
-    public boolean isForWantOfRoom() {
-        return forWantOfRoom;
+    public boolean isOutOfSpace() {
+        return outOfSpace;
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DryRunDirectory implements DiskDirectory {
     private final DiskDirectory real;
-    private final Map<String, Content> made = new HashMap<>();
+    private final Map<String, Content> created = new HashMap<>();
     private final Set<String> deleted = new HashSet<>();
 
     public DryRunDirectory(DiskDirectory real) {
@@ -37,15 +37,15 @@ public final class DryRunDirectory implements DiskDirectory {
             throw new FileAlreadyExistsException(name);
         }
         Content content = new Content();
-        made.put(name, content);
-        return new MadeFile(name, content);
+        created.put(name, content);
+        return new InMemoryFile(name, content);
     }
 
     @Override
     public DiskFile open(String name) throws IOException {
-        Content content = made.get(name);
+        Content content = created.get(name);
         if (content != null) {
-            return new MadeFile(name, content);
+            return new InMemoryFile(name, content);
         }
         if (deleted.contains(name)) {
             throw new NoSuchFileException(name);
@@ -56,16 +56,16 @@ public final class DryRunDirectory implements DiskDirectory {
     /** Renames only files that were created in this dry run. */
     @Override
     public void rename(String from, String to) throws IOException {
-        Content content = made.remove(from);
+        Content content = created.remove(from);
         if (content == null) {
             throw new NoSuchFileException(from, to, "it was not created in this dry run");
         }
-        made.put(to, content);
+        created.put(to, content);
     }
 
     @Override
     public void delete(String name) {
-        made.remove(name);
+        created.remove(name);
         deleted.add(name);
     }
 
@@ -73,7 +73,7 @@ public final class DryRunDirectory implements DiskDirectory {
     public List<String> list() throws IOException {
         Set<String> names = new TreeSet<>(real.list());
         names.removeAll(deleted);
-        names.addAll(made.keySet());
+        names.addAll(created.keySet());
         return List.copyOf(names);
     }
 
@@ -111,7 +111,7 @@ public final class DryRunDirectory implements DiskDirectory {
         int size;
     }
 
-    private record MadeFile(String name, Content content) implements DiskFile {
+    private record InMemoryFile(String name, Content content) implements DiskFile {
         @Override
         public long size() {
             return content.size;

@@ -47,9 +47,9 @@ public final class NioDirectory implements DiskDirectory {
                 Files.createDirectories(absolute);
             }
             // Fsyncs each parent that gained an entry, top down, so that the directories survive a power loss.
-            for (Path made = existing; made != null && !made.equals(absolute); ) {
-                syncPath(made);
-                made = made.resolve(absolute.subpath(made.getNameCount(), made.getNameCount() + 1));
+            for (Path parent = existing; parent != null && !parent.equals(absolute); ) {
+                syncPath(parent);
+                parent = parent.resolve(absolute.subpath(parent.getNameCount(), parent.getNameCount() + 1));
             }
         }
         return new NioDirectory(absolute);
@@ -66,13 +66,13 @@ public final class NioDirectory implements DiskDirectory {
         try {
             NioFile.create(file, posix);
         } catch (IOException e) {
-            throw DiskErrors.ofName(e);
+            throw DiskErrors.translateOpenError(e);
         }
         try {
             return NioFile.openNew(file);
         } catch (IOException e) {
             Files.delete(file);
-            throw DiskErrors.ofName(e);
+            throw DiskErrors.translateOpenError(e);
         }
     }
 
@@ -92,7 +92,7 @@ public final class NioDirectory implements DiskDirectory {
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("the file system of " + path + " cannot rename atomically; use a local one", e);
         } catch (IOException e) {
-            throw DiskErrors.ofName(e);
+            throw DiskErrors.translateOpenError(e);
         }
     }
 
@@ -129,16 +129,16 @@ public final class NioDirectory implements DiskDirectory {
     }
 
     /** Waits for a free file descriptor if the directory is locked; otherwise fails immediately. */
-    private <T> T await(Descriptors.Opening<T> opening) throws IOException {
-        return !lock.isHeld() ? opening.open() : Descriptors.await(opening);
+    private <T> T await(FileDescriptors.OpenAction<T> opening) throws IOException {
+        return !lock.isHeld() ? opening.open() : FileDescriptors.await(opening);
     }
 
     @Override
     public @Nullable String lock(String owner) throws IOException {
         try {
-            return lock.take(owner);
+            return lock.tryAcquire(owner);
         } catch (IOException e) {
-            throw DiskErrors.ofName(e);
+            throw DiskErrors.translateOpenError(e);
         }
     }
 

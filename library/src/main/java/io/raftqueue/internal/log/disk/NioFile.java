@@ -27,7 +27,7 @@ final class NioFile implements DiskFile {
      * The maximum size of one read or write. The JDK copies heap buffers through a direct buffer, and keeps one for
      * each thread with the largest size ever used.
      */
-    private static final int MOST_AT_ONCE = 256 << 10;
+    private static final int MAX_IO_BYTES = 256 << 10;
 
     private final Path path;
     /** Opened at the first write, so that reading needs no write permission. */
@@ -43,7 +43,7 @@ final class NioFile implements DiskFile {
     }
 
     static NioFile open(Path path) throws IOException {
-        return new NioFile(path, Descriptors.await(() -> channel(path, StandardOpenOption.READ)), null);
+        return new NioFile(path, FileDescriptors.await(() -> channel(path, StandardOpenOption.READ)), null);
     }
 
     /** Creates an empty file, if possible with mode 0600. */
@@ -67,8 +67,8 @@ final class NioFile implements DiskFile {
     }
 
     /** Opens a file, but does not follow links, so that no other file is overwritten. */
-    static FileChannel channel(Path path, StandardOpenOption... how) throws IOException {
-        Set<OpenOption> options = new HashSet<>(List.of(how));
+    static FileChannel channel(Path path, StandardOpenOption... openOptions) throws IOException {
+        Set<OpenOption> options = new HashSet<>(List.of(openOptions));
         options.add(LinkOption.NOFOLLOW_LINKS);
         try {
             return FileChannel.open(path, options);
@@ -94,9 +94,9 @@ final class NioFile implements DiskFile {
     public int write(ByteBuffer source, long position) throws IOException {
         int limit = source.limit();
         try {
-            return writing().write(piece(source), position);
+            return writing().write(limitChunk(source), position);
         } catch (IOException e) {
-            throw DiskErrors.ofWrite(e);
+            throw DiskErrors.translateWriteError(e);
         } finally {
             source.limit(limit);
         }
@@ -110,7 +110,7 @@ final class NioFile implements DiskFile {
             while (true) {
                 FileChannel channel = reading;
                 try {
-                    return channel.read(piece(target), position);
+                    return channel.read(limitChunk(target), position);
                 } catch (ClosedByInterruptException e) {
                     interrupted |= Thread.interrupted();
                     reopen(channel);
@@ -127,9 +127,9 @@ final class NioFile implements DiskFile {
     }
 
     /** Limits a heap buffer to {@link #MAX_IO_BYTES} bytes. Callers loop until they are done. */
-    private static ByteBuffer piece(ByteBuffer buffer) {
-        boolean large = !buffer.isDirect() && buffer.remaining() > MOST_AT_ONCE;
-        return large ? buffer.limit(buffer.position() + MOST_AT_ONCE) : buffer;
+    private static ByteBuffer limitChunk(ByteBuffer buffer) {
+        boolean large = !buffer.isDirect() && buffer.remaining() > MAX_IO_BYTES;
+        return large ? buffer.limit(buffer.position() + MAX_IO_BYTES) : buffer;
     }
 
     private synchronized void reopen(FileChannel broken) throws IOException {
@@ -137,7 +137,7 @@ final class NioFile implements DiskFile {
             throw new ClosedChannelException();
         }
         if (reading == broken) {
-            reading = Descriptors.await(() -> channel(path, StandardOpenOption.READ));
+            reading = FileDescriptors.await(() -> channel(path, StandardOpenOption.READ));
         }
     }
 
@@ -146,7 +146,7 @@ final class NioFile implements DiskFile {
         try {
             writing().force(false);
         } catch (IOException e) {
-            throw DiskErrors.ofWrite(e);
+            throw DiskErrors.translateWriteError(e);
         }
     }
 
@@ -171,7 +171,7 @@ final class NioFile implements DiskFile {
         }
         FileChannel channel = writing;
         if (channel == null) {
-            channel = Descriptors.await(() -> channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
+            channel = FileDescriptors.await(() -> channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
             writing = channel;
         }
         return channel;

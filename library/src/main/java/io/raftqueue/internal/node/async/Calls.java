@@ -28,7 +28,7 @@ public final class Calls {
      * Starts a call. Anything it throws, such as an OutOfMemoryError, fails the future, so callers have a single
      * failure path.
      */
-    public static <V extends @Nullable Object> CompletableFuture<V> begin(Supplier<CompletableFuture<V>> call) {
+    public static <V extends @Nullable Object> CompletableFuture<V> start(Supplier<CompletableFuture<V>> call) {
         try {
             return call.get();
         } catch (RuntimeException | Error e) {
@@ -55,11 +55,11 @@ public final class Calls {
         }
     }
 
-    private static RuntimeException failure(Exception ofFuture) {
-        if (ofFuture instanceof CancellationException) {
-            return new ClosedException("the call was cancelled", ofFuture);
+    private static RuntimeException failure(Exception wrapper) {
+        if (wrapper instanceof CancellationException) {
+            return new ClosedException("the call was cancelled", wrapper);
         }
-        Throwable cause = Causes.unwrapped(ofFuture.getCause() == null ? ofFuture : ofFuture.getCause());
+        Throwable cause = Causes.unwrap(wrapper.getCause() == null ? wrapper : wrapper.getCause());
         if (!(cause instanceof RuntimeException unchecked)) {
             return new IllegalStateException(cause);
         }
@@ -94,32 +94,32 @@ public final class Calls {
      * Returns a future with the same result that is completed by {@code executor}, so that its callbacks never run on
      * the backend's threads.
      */
-    public static <V extends @Nullable Object> CompletableFuture<V> offEngine(
+    public static <V extends @Nullable Object> CompletableFuture<V> completeOn(
             CompletableFuture<V> inner, Executor executor) {
-        return offEngine(inner, value -> value, executor);
+        return completeOn(inner, value -> value, executor);
     }
 
     /**
      * Like {@link #completeOn(CompletableFuture, Executor)}, and applies {@code mapper} to the value on that executor.
      */
-    public static <V extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> offEngine(
-            CompletableFuture<V> inner, Function<? super V, ? extends R> answer, Executor executor) {
+    public static <V extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> completeOn(
+            CompletableFuture<V> inner, Function<? super V, ? extends R> mapper, Executor executor) {
         var outer = new CompletableFuture<R>();
         whenDone(
                 inner,
                 (value, failure) -> executor.execute(() -> {
                     if (failure != null) {
-                        outer.completeExceptionally(Causes.unwrapped(failure));
+                        outer.completeExceptionally(Causes.unwrap(failure));
                         return;
                     }
-                    R made;
+                    R mapped;
                     try {
-                        made = answer.apply(value);
+                        mapped = mapper.apply(value);
                     } catch (RuntimeException | Error e) {
                         outer.completeExceptionally(e);
                         return;
                     }
-                    outer.complete(made);
+                    outer.complete(mapped);
                 }));
         return outer;
     }

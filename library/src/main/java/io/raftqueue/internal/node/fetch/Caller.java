@@ -27,20 +27,20 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     final long timeoutNanos;
 
     /** Completes this future, and so runs its callbacks. */
-    final Executor answers;
+    final Executor completionExecutor;
 
-    private final Function<List<FetchedMessage>, R> answer;
+    private final Function<List<FetchedMessage>, R> converter;
 
     /** Removes this caller from the wait queue, and returns messages that are in flight to it. */
-    volatile Runnable leaving = () -> {};
+    volatile Runnable onWithdraw = () -> {};
 
     // The fields below are owned and guarded by the WaitingCallers that this caller entered.
 
     /** Whether the caller waits for a message to arrive. If not, it wants an available message or an empty result. */
-    boolean waits;
+    boolean waiting;
 
     /** The deadline of the wait for a message or, if the caller is not waiting, of its cluster timeout. */
-    long due;
+    long deadline;
 
     /** Whether a read barrier is in flight to check that the queue is empty. */
     boolean checking;
@@ -54,23 +54,23 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
 
     /** The failure to report if the fetch in flight returns nothing, or null to keep waiting. */
     @Nullable
-    Supplier<RuntimeException> stopped;
+    Supplier<RuntimeException> stopReason;
 
     /** Fields of {@link CallerQueue}: the arrival sequence number and the list links. */
-    long number;
+    long sequence;
 
-    boolean inLine;
-
-    @Nullable
-    Caller<?> before;
+    boolean enqueued;
 
     @Nullable
-    Caller<?> after;
+    Caller<?> prev;
+
+    @Nullable
+    Caller<?> next;
 
     /** Fields of {@link Deadlines}. */
-    boolean timed;
+    boolean timerScheduled;
 
-    long timeEnds;
+    long timerDeadline;
 
     /** Whether the outcome is decided: the caller either gets a result or withdraws. */
     private final AtomicBoolean decided = new AtomicBoolean();
@@ -79,33 +79,37 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
      * @param converter converts the messages to the result, on {@code completionExecutor}
      */
     public Caller(
-            Lifecycle owner, int max, long timeoutNanos, Executor answers, Function<List<FetchedMessage>, R> answer) {
+            Lifecycle owner,
+            int max,
+            long timeoutNanos,
+            Executor completionExecutor,
+            Function<List<FetchedMessage>, R> converter) {
         this.owner = owner;
         this.max = max;
         this.timeoutNanos = timeoutNanos;
-        this.answers = answers;
-        this.answer = answer;
+        this.completionExecutor = completionExecutor;
+        this.converter = converter;
     }
 
     /** Returns whether the caller was still waiting for a message at that time, or is now. */
     boolean waitedAfter(long when) {
-        return waits || due - timeoutNanos - when > 0;
+        return waiting || deadline - timeoutNanos - when > 0;
     }
 
     /** Completes with an empty result. */
-    void none() {
-        answers.execute(() -> accept(List.of(), () -> {}));
+    void completeEmpty() {
+        completionExecutor.execute(() -> accept(List.of(), () -> {}));
     }
 
     void fail(Throwable failure) {
         if (decide()) {
-            end(failure);
+            failDecided(failure);
         }
     }
 
     /** Like {@link #fail}, after a successful {@link #decide}. */
-    void end(Throwable failure) {
-        answers.execute(() -> super.completeExceptionally(failure));
+    void failDecided(Throwable failure) {
+        completionExecutor.execute(() -> super.completeExceptionally(failure));
     }
 
     /** Claims the right to complete this caller. Returns true only for the first call. */
@@ -123,10 +127,10 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
      * @param onAccepted runs once the caller is certain to get the messages, before this future's callbacks
      * @return false if the caller has withdrawn and the messages must be returned
      */
-    boolean accept(List<FetchedMessage> messages, Runnable first) {
+    boolean accept(List<FetchedMessage> messages, Runnable onAccepted) {
         Runnable completion;
         try {
-            R value = answer.apply(messages);
+            R value = converter.apply(messages);
             completion = () -> super.complete(value);
         } catch (RuntimeException | Error e) {
             completion = () -> super.completeExceptionally(e);
@@ -134,7 +138,7 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
         if (isDone() || !decide()) {
             return false;
         }
-        first.run();
+        onAccepted.run();
         completion.run();
         return true;
     }
@@ -144,23 +148,23 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
 
     @Override
     public boolean cancel(boolean mayInterruptIfRunning) {
-        return leaves() ? super.cancel(mayInterruptIfRunning) : isCancelled();
+        return withdraw() ? super.cancel(mayInterruptIfRunning) : isCancelled();
     }
 
     @Override
     public boolean complete(R value) {
-        return leaves() && super.complete(value);
+        return withdraw() && super.complete(value);
     }
 
     @Override
     public boolean completeExceptionally(Throwable failure) {
-        return leaves() && super.completeExceptionally(failure);
+        return withdraw() && super.completeExceptionally(failure);
     }
 
-    private boolean leaves() {
+    private boolean withdraw() {
         boolean claimed = decide();
         if (claimed) {
-            leaving.run();
+            onWithdraw.run();
         }
         return claimed;
     }

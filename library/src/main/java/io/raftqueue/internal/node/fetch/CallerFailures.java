@@ -26,9 +26,9 @@ final class CallerFailures {
         return unknown(String.valueOf(end.get().getMessage()));
     }
 
-    OutcomeUnknownException unknown(String why) {
+    OutcomeUnknownException unknown(String reason) {
         return new OutcomeUnknownException("a message was being taken from queue " + queue
-                + ", and whether it was removed is not known: " + why + ": " + consumers.backend.situationNow());
+                + ", and whether it was removed is not known: " + reason + ": " + consumers.backend.describeState());
     }
 
     /**
@@ -37,16 +37,16 @@ final class CallerFailures {
      * @param returning whether messages are being returned to the queue
      * @param noMemory whether the memory limit was the only obstacle
      */
-    RuntimeException notBegun(Caller<?> caller, boolean returning, boolean noMemory) {
+    RuntimeException notStarted(Caller<?> caller, boolean returning, boolean noMemory) {
 
-        String state = consumers.backend.situationNow();
-        Throwable refusal = consumers.returns.refusal(queue);
-        if (returning && refusal instanceof StorageFullException) {
+        String state = consumers.backend.describeState();
+        Throwable rejection = consumers.returns.lastFailure(queue);
+        if (returning && rejection instanceof StorageFullException) {
             return new StorageFullException(
                     "not applied: the messages of queue " + queue
                             + " are being returned to it by callers that cancelled, and cannot be stored: "
-                            + refusal.getMessage() + ": " + state,
-                    refusal);
+                            + rejection.getMessage() + ": " + state,
+                    rejection);
         }
         return noMemory && consumers.backend.hasLeader()
                 ? new OverloadedException(

@@ -13,25 +13,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchCommands {
     /** The maximum number of messages per command. */
-    static final int LARGEST = 1_000;
+    static final int MAX_MESSAGES = 1_000;
 
-    static final int LARGEST_BYTES = 4 << 20;
+    static final int MAX_BYTES = 4 << 20;
 
     /** Up to this many messages are read inline on the thread that delivers the result. */
-    private static final int FEW = 16;
+    private static final int MAX_INLINE_READS = 16;
 
     private final String queue;
-    private final Asking how;
+    private final FetchMode mode;
     private final LocalConsumers consumers;
     /** The format level of commands with a byte limit. */
     private final int boundedLevel;
 
-    FetchCommands(String queue, Asking how, LocalConsumers consumers) {
+    FetchCommands(String queue, FetchMode mode, LocalConsumers consumers) {
         this.queue = queue;
-        this.how = how;
+        this.mode = mode;
         this.consumers = consumers;
 
-        this.boundedLevel = how.command(queue, 1, 1, consumers.backend).level();
+        this.boundedLevel = mode.command(queue, 1, 1, consumers.backend).level();
     }
 
     /**
@@ -41,23 +41,24 @@ final class FetchCommands {
      * @param availableBytes the total size of the queue's messages known to this member
      * @return false if there is no memory; {@code callers} is notified when some is released
      */
-    boolean submit(Fetch fetch, int wanted, long there, long bytesThere, WaitingCallers callers) {
+    boolean submit(Fetch fetch, int wanted, long available, long availableBytes, WaitingCallers callers) {
         boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
-        int requested = bounded ? wanted : (int) Math.min(wanted, there);
-        long one = Math.max(1, Math.min(consumers.largestMessage, bytesThere));
-        long all = requested > there ? LARGEST_BYTES : Math.min(LARGEST_BYTES, bytesThere);
-        long most = requested == 1 ? one : Math.max(one, all);
-        long bytes = consumers.memory.reserve(one, most, callers);
+        int requested = bounded ? wanted : (int) Math.min(wanted, available);
+        long singleMessageBytes = Math.max(1, Math.min(consumers.maxMessageBytes, availableBytes));
+        long allMessagesBytes = requested > available ? MAX_BYTES : Math.min(MAX_BYTES, availableBytes);
+        long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
+        long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, callers);
         if (bytes == 0) {
             return false;
         }
         fetch.bytes = bytes;
-        fetch.messages = bounded || bytes >= bytesThere ? requested : (int) Math.min(requested, bytes / one);
+        fetch.messages =
+                bounded || bytes >= availableBytes ? requested : (int) Math.min(requested, bytes / singleMessageBytes);
         long limit = bounded && fetch.messages > 1 ? bytes : 0;
-        fetch.result = Calls.begin(() -> consumers.backend.submit(
-                how.command(queue, fetch.messages, limit, consumers.backend),
+        fetch.result = Calls.start(() -> consumers.backend.submit(
+                mode.command(queue, fetch.messages, limit, consumers.backend),
                 fetch.deadline,
-                (@Nullable Result late) -> callers.answered(fetch, late)));
+                (@Nullable Result late) -> callers.onResult(fetch, late)));
         return true;
     }
 
@@ -66,18 +67,18 @@ final class FetchCommands {
      *
      * @param submittedAt when the command was submitted
      */
-    void read(Result result, long submittedAt, Consumer<List<FetchedMessage>> then) {
+    void read(Result result, long submittedAt, Consumer<List<FetchedMessage>> callback) {
         FetchedMessage.Run run = FetchedMessage.Run.of(result, submittedAt);
         if (run == null) {
-            then.accept(List.of()); // the queue is empty or was deleted
+            callback.accept(List.of()); // the queue is empty or was deleted
             return;
         }
-        List<FetchedMessage> atHand =
-                run.count() <= FEW ? FetchedMessage.read(queue, run, consumers.backend, false) : List.of();
-        if (atHand.isEmpty()) {
-            consumers.readers.execute(() -> then.accept(FetchedMessage.read(queue, run, consumers.backend, true)));
+        List<FetchedMessage> cached =
+                run.count() <= MAX_INLINE_READS ? FetchedMessage.read(queue, run, consumers.backend, false) : List.of();
+        if (cached.isEmpty()) {
+            consumers.readers.execute(() -> callback.accept(FetchedMessage.read(queue, run, consumers.backend, true)));
         } else {
-            then.accept(atHand);
+            callback.accept(cached);
         }
     }
 }

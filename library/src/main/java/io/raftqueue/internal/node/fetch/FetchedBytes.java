@@ -15,7 +15,7 @@ public final class FetchedBytes {
     private final HeapShare heap;
 
     @GuardedBy("this")
-    private final Set<WaitingCallers> refused = new LinkedHashSet<>();
+    private final Set<WaitingCallers> waiters = new LinkedHashSet<>();
 
     @GuardedBy("this")
     private long used;
@@ -31,13 +31,13 @@ public final class FetchedBytes {
      *
      * @return the reserved bytes, or 0 if too little is free; {@code callers} is then notified when memory is released
      */
-    synchronized long reserve(long least, long most, WaitingCallers callers) {
+    synchronized long reserve(long min, long max, WaitingCallers callers) {
         long free = Math.min(limit - used, heap.budget().free());
-        if (free < least && used > 0) {
-            refused.add(callers);
+        if (free < min && used > 0) {
+            waiters.add(callers);
             return 0;
         }
-        long reserved = Math.min(most, Math.max(least, free / 2));
+        long reserved = Math.min(max, Math.max(min, free / 2));
         used += reserved;
         heap.add(reserved);
         return reserved;
@@ -51,17 +51,17 @@ public final class FetchedBytes {
 
     /** Must be called outside the locks of {@link WaitingCallers}, because it resumes those that were denied memory. */
     void release(long bytes) {
-        List<WaitingCallers> again;
+        List<WaitingCallers> toResume;
         synchronized (this) {
             used -= bytes;
             heap.add(-bytes);
-            if (refused.isEmpty()) {
+            if (waiters.isEmpty()) {
                 return;
             }
-            again = List.copyOf(refused);
-            refused.clear();
+            toResume = List.copyOf(waiters);
+            waiters.clear();
         }
-        again.forEach(WaitingCallers::next);
+        toResume.forEach(WaitingCallers::reevaluate);
     }
 
     synchronized long used() {

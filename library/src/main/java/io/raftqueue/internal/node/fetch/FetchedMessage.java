@@ -41,13 +41,13 @@ public record FetchedMessage(
      *
      * @param locations their ids and body locations
      */
-    record Run(Result.Taken places, @Nullable Lease lease) {
+    record Run(Result.Taken locations, @Nullable Lease lease) {
         /**
          * Returns null if the command fetched nothing.
          *
          * @param submittedAt when the command was submitted
          */
-        static @Nullable Run of(@Nullable Result result, long asked) {
+        static @Nullable Run of(@Nullable Result result, long submittedAt) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
                 return new Run(taken, null);
             }
@@ -60,13 +60,13 @@ public record FetchedMessage(
                                 leased.count(),
                                 leased.bodyQueue(),
                                 leased.firstBody()),
-                        new Lease(leased.deliveryCount(), leased.entry(), nanos, asked + nanos));
+                        new Lease(leased.deliveryCount(), leased.entry(), nanos, submittedAt + nanos));
             }
             return null;
         }
 
         int count() {
-            return places.count();
+            return locations.count();
         }
     }
 
@@ -75,25 +75,25 @@ public record FetchedMessage(
      *
      * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
      */
-    static List<FetchedMessage> read(String queue, Run run, QueueBackend backend, boolean waits) {
-        Result.Taken taken = run.places();
+    static List<FetchedMessage> read(String queue, Run run, QueueBackend backend, boolean blocking) {
+        Result.Taken taken = run.locations();
         var messages = new ArrayList<FetchedMessage>(taken.count());
         for (int i = 0; i < taken.count(); i++) {
             long at = taken.firstBody() + i;
             MessageBody body = null;
             Throwable unreadable = null;
             try {
-                body = waits ? backend.body(taken.bodyQueue(), at) : backend.bodyAtHand(taken.bodyQueue(), at);
+                body = blocking ? backend.body(taken.bodyQueue(), at) : backend.cachedBody(taken.bodyQueue(), at);
             } catch (RuntimeException | Error e) { // such as OutOfMemoryError; later messages must not be stuck
                 unreadable = e;
             }
-            if (body == null && !waits) {
+            if (body == null && !blocking) {
                 return List.of();
             }
             messages.add(
                     new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, body, unreadable, run.lease()));
         }
-        backend.wereRead(taken);
+        backend.releaseBodies(taken);
         return messages;
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fetches {
     private final FetchedBytes memory;
-    private final ArrayDeque<Fetch> underWay = new ArrayDeque<>();
+    private final ArrayDeque<Fetch> inFlight = new ArrayDeque<>();
 
     /** The number of callers that the fetches were proposed for. */
     int callers;
@@ -45,7 +45,7 @@ final class Fetches {
         final long lastCaller;
 
         /** When it was proposed. */
-        final long asked;
+        final long submittedAt;
 
         final long deadline;
         CompletableFuture<Result> result = new CompletableFuture<>();
@@ -54,7 +54,7 @@ final class Fetches {
         long bytes;
 
         /** False once it is cancelled or complete. */
-        boolean underWay;
+        boolean inFlight;
 
         /** Whether its deadline has passed. It may still return messages. */
         boolean overdue;
@@ -66,41 +66,41 @@ final class Fetches {
         @Nullable
         List<FetchedMessage> arrived;
 
-        Fetch(List<Caller<?>> callers, long lastCaller, long asked, long deadline) {
+        Fetch(List<Caller<?>> callers, long lastCaller, long submittedAt, long deadline) {
             this.callers = callers;
             this.lastCaller = lastCaller;
-            this.asked = asked;
+            this.submittedAt = submittedAt;
             this.deadline = deadline;
         }
 
         /** Returns whether the backend will respond by the given time. */
         boolean endsBy(long when) {
-            return underWay && !overdue && deadline - when <= 0;
+            return inFlight && !overdue && deadline - when <= 0;
         }
     }
 
     void add(Fetch fetch) {
-        fetch.underWay = true;
-        underWay.add(fetch);
+        fetch.inFlight = true;
+        inFlight.add(fetch);
         callers += fetch.callers.size();
         messages += fetch.messages;
     }
 
     /** Removes a fetch; false if it was no longer in flight. */
     boolean remove(Fetch fetch) {
-        if (!fetch.underWay) {
+        if (!fetch.inFlight) {
             return false;
         }
-        fetch.underWay = false;
+        fetch.inFlight = false;
         callers -= fetch.callers.size();
         messages -= fetch.messages;
-        return underWay.peekLast() == fetch ? underWay.pollLast() != null : underWay.remove(fetch);
+        return inFlight.peekLast() == fetch ? inFlight.pollLast() != null : inFlight.remove(fetch);
     }
 
     /** Removes and returns the next fetch whose messages have arrived; null if an earlier fetch has to arrive first. */
     @Nullable
     Fetch nextArrived() {
-        for (Iterator<Fetch> fetches = underWay.iterator(); fetches.hasNext(); ) {
+        for (Iterator<Fetch> fetches = inFlight.iterator(); fetches.hasNext(); ) {
             Fetch fetch = fetches.next();
             if (fetch.arrived != null) {
                 remove(fetch);
@@ -117,15 +117,15 @@ final class Fetches {
      * Cancels the newest fetches that {@code waiting} callers do not need. This is free for a fetch that has not left
      * this node; messages fetched by the others are returned.
      */
-    void cancelNeedless(int waiting, List<Runnable> outside) {
-        Fetch newest = underWay.peekLast();
+    void cancelUnneeded(int waiting, List<Runnable> outside) {
+        Fetch newest = inFlight.peekLast();
         while (newest != null && newest.arrived == null && waiting <= callers - newest.callers.size()) {
             remove(newest);
             newest.cancelled = true;
             cancelled++;
             CompletableFuture<Result> result = newest.result;
             outside.add(() -> result.cancel(false));
-            newest = underWay.peekLast();
+            newest = inFlight.peekLast();
         }
     }
 
@@ -133,18 +133,18 @@ final class Fetches {
     void settle(Fetch fetch, long needed, List<Runnable> outside) {
         cancelled -= fetch.cancelled ? 1 : 0;
         fetch.cancelled = false;
-        long needless = fetch.bytes - needed;
+        long excess = fetch.bytes - needed;
         fetch.bytes = needed;
-        outside.add(() -> memory.release(needless));
+        outside.add(() -> memory.release(excess));
     }
 
     /** Returns whether no fetch is expected to return messages soon. */
-    boolean quiet() {
-        return cancelled == 0 && underWay.stream().allMatch(fetch -> fetch.overdue);
+    boolean isIdle() {
+        return cancelled == 0 && inFlight.stream().allMatch(fetch -> fetch.overdue);
     }
 
     /** Returns whether no fetch can return messages any more. */
     boolean isEmpty() {
-        return cancelled == 0 && underWay.isEmpty();
+        return cancelled == 0 && inFlight.isEmpty();
     }
 }

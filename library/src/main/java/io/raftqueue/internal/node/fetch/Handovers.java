@@ -36,15 +36,15 @@ final class Handovers {
     void offer(Caller<?> caller, List<FetchedMessage> messages, List<Runnable> outside) {
         synchronized (callers) {
             offered.put(caller, messages);
-            outside.add(() -> caller.answers.execute(() -> {
-                if (!caller.accept(messages, () -> handedOver(caller, messages))) {
+            outside.add(() -> caller.completionExecutor.execute(() -> {
+                if (!caller.accept(messages, () -> onHandedOver(caller, messages))) {
                     callers.leave(caller);
                 }
             }));
         }
     }
 
-    private void handedOver(Caller<?> caller, List<FetchedMessage> messages) {
+    private void onHandedOver(Caller<?> caller, List<FetchedMessage> messages) {
         synchronized (callers) {
             offered.remove(caller);
         }
@@ -64,7 +64,7 @@ final class Handovers {
     }
 
     void putBack(List<FetchedMessage> messages, List<Runnable> outside) {
-        putBack(messages, outside, back -> {});
+        putBack(messages, outside, returned -> {});
     }
 
     /**
@@ -79,13 +79,13 @@ final class Handovers {
                 return;
             }
             returning += messages.size();
-            outside.add(consumers.returns.putBack(messages, back -> {
+            outside.add(consumers.returns.putBack(messages, returned -> {
                 consumers.memory.release(FetchedMessage.size(messages));
                 synchronized (callers) {
                     returning -= messages.size();
                 }
-                callers.next();
-                done.accept(back);
+                callers.reevaluate();
+                done.accept(returned);
             }));
         }
     }
@@ -96,35 +96,35 @@ final class Handovers {
      * @param failure the exception if the messages were returned
      * @param unknown the exception if the outcome is unknown
      */
-    void recall(Supplier<RuntimeException> why, Supplier<RuntimeException> unknown, List<Runnable> outside) {
+    void recall(Supplier<RuntimeException> failure, Supplier<RuntimeException> unknown, List<Runnable> outside) {
         synchronized (callers) {
             for (Iterator<Map.Entry<Caller<?>, List<FetchedMessage>>> all =
                             offered.entrySet().iterator();
                     all.hasNext(); ) {
-                Map.Entry<Caller<?>, List<FetchedMessage>> each = all.next();
-                Caller<?> caller = each.getKey();
+                Map.Entry<Caller<?>, List<FetchedMessage>> entry = all.next();
+                Caller<?> caller = entry.getKey();
                 if (caller.decide()) { // otherwise it is concurrently accepting them or withdrawing
                     all.remove();
                     recalled.add(caller);
-                    putBack(each.getValue(), outside, back -> tell(caller, back ? why : unknown));
+                    putBack(entry.getValue(), outside, returned -> failRecalled(caller, returned ? failure : unknown));
                 }
             }
         }
     }
 
-    private void tell(Caller<?> caller, Supplier<RuntimeException> why) {
+    private void failRecalled(Caller<?> caller, Supplier<RuntimeException> failure) {
         synchronized (callers) {
             if (!recalled.remove(caller)) {
                 return;
             }
         }
-        caller.end(why.get());
+        caller.failDecided(failure.get());
     }
 
     /** Called when the node closes, leaving the outcome of in-flight returns unknown. */
     void abandon(Supplier<RuntimeException> unknown, List<Runnable> outside) {
         synchronized (callers) {
-            recalled.forEach(caller -> outside.add(() -> caller.end(unknown.get())));
+            recalled.forEach(caller -> outside.add(() -> caller.failDecided(unknown.get())));
             recalled.clear();
         }
     }

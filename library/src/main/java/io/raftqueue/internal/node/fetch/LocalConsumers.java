@@ -21,9 +21,9 @@ import java.util.function.Supplier;
  * no memory.
  */
 public final class LocalConsumers {
-    private static final long HANDLERS_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long PUT_BACK_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long HANDOVER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PUT_BACK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     final QueueBackend backend;
     final ScheduledExecutorService timer;
@@ -34,13 +34,13 @@ public final class LocalConsumers {
     final LongSupplier clock;
     final FetchedBytes memory;
     final Returns returns;
-    final int largestMessage;
+    final int maxMessageBytes;
 
     /** Keyed by queue name and fetch mode, so that the wait queues of one queue are adjacent. */
-    final ConcurrentNavigableMap<String, WaitingCallers> lines = new ConcurrentSkipListMap<>();
+    final ConcurrentNavigableMap<String, WaitingCallers> waitQueues = new ConcurrentSkipListMap<>();
 
     /** Terminates the queue name in a key. It is not a legal character in names. */
-    private static final char END = '!';
+    private static final char SEPARATOR = '!';
 
     private volatile int sweepAt = 64;
 
@@ -53,46 +53,49 @@ public final class LocalConsumers {
             ScheduledExecutorService timer,
             Executor readers,
             LongSupplier clock,
-            int largestMessage,
+            int maxMessageBytes,
             FetchedBytes memory) {
         this.backend = backend;
         this.timer = timer;
         this.readers = readers;
         this.clock = clock;
-        this.largestMessage = largestMessage;
+        this.maxMessageBytes = maxMessageBytes;
         this.memory = memory;
         this.returns = new Returns(backend, timer, lifecycle);
-        backend.onArrival(queue -> of(queue).forEach(WaitingCallers::next));
-        backend.onRefusal((queue, why) -> of(queue).forEach(callers -> callers.stop(caller -> caller.waits, why)));
+        backend.onArrival(queue -> waitQueuesOf(queue).forEach(WaitingCallers::reevaluate));
+        backend.onRejection((queue, reason) ->
+                waitQueuesOf(queue).forEach(callers -> callers.stop(caller -> caller.waiting, reason)));
     }
 
-    private Collection<WaitingCallers> of(String queue) {
-        return lines.subMap(queue + END, queue + (char) (END + 1)).values();
+    private Collection<WaitingCallers> waitQueuesOf(String queue) {
+        return waitQueues
+                .subMap(queue + SEPARATOR, queue + (char) (SEPARATOR + 1))
+                .values();
     }
 
     /** Queues a caller. It waits up to {@code waitNanos} for a message, and then up to its own timeout for the cluster. */
-    public void enter(String queue, Asking how, Caller<?> caller, long waitNanos) {
-        withCallers(queue, how, callers -> callers.enter(caller, waitNanos));
+    public void enter(String queue, FetchMode mode, Caller<?> caller, long waitNanos) {
+        withCallers(queue, mode, callers -> callers.enter(caller, waitNanos));
     }
 
     /** Returns the number of wait queues in memory. For tests. */
-    public int lineCount() {
-        return lines.size();
+    public int waitQueueCount() {
+        return waitQueues.size();
     }
 
     /** Applies {@code action} to a wait queue, and retries with a new one if it was just retired. */
-    private void withCallers(String queue, Asking how, Predicate<WaitingCallers> what) {
-        String line = queue + END + (how.leases() ? how.leaseMillis() : "");
-        WaitingCallers callers = lines.get(line);
-        while (callers == null || !what.test(callers)) {
+    private void withCallers(String queue, FetchMode mode, Predicate<WaitingCallers> action) {
+        String key = queue + SEPARATOR + (mode.leases() ? mode.leaseMillis() : "");
+        WaitingCallers callers = waitQueues.get(key);
+        while (callers == null || !action.test(callers)) {
             if (callers != null) {
-                lines.remove(line, callers);
+                waitQueues.remove(key, callers);
             }
-            if (lines.size() >= sweepAt) {
-                lines.values().removeIf(WaitingCallers::retire);
-                sweepAt = Math.max(64, 2 * lines.size());
+            if (waitQueues.size() >= sweepAt) {
+                waitQueues.values().removeIf(WaitingCallers::retire);
+                sweepAt = Math.max(64, 2 * waitQueues.size());
             }
-            callers = lines.computeIfAbsent(line, name -> new WaitingCallers(queue, how, this));
+            callers = waitQueues.computeIfAbsent(key, name -> new WaitingCallers(queue, mode, this));
         }
     }
 
@@ -105,44 +108,45 @@ public final class LocalConsumers {
         if (messages.isEmpty()) {
             done.accept(true);
         } else {
-            withCallers(messages.get(0).queue(), Asking.TAKE, callers -> callers.putBack(messages, done));
+            withCallers(messages.get(0).queue(), FetchMode.TAKE, callers -> callers.putBack(messages, done));
         }
     }
 
     /** Fails the waiting callers of a closed handle. */
-    public void closed(Lifecycle handle, String queue, Supplier<RuntimeException> why) {
-        of(queue).forEach(callers -> callers.stop(caller -> caller.waits && caller.owner == handle, why));
+    public void onHandleClosed(Lifecycle handle, String queue, Supplier<RuntimeException> reason) {
+        waitQueuesOf(queue)
+                .forEach(callers -> callers.stop(caller -> caller.waiting && caller.owner == handle, reason));
     }
 
     public int inFlight(String queue) {
-        return of(queue).stream().mapToInt(WaitingCallers::inFlight).sum();
+        return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::inFlight).sum();
     }
 
     /** Stops accepting callers and starting takes. Takes in flight may still serve their callers. */
-    public void end(Supplier<RuntimeException> why) {
+    public void stop(Supplier<RuntimeException> reason) {
         if (!lifecycle
                 .isStopped()) { // keep an earlier failure, which is more informative than the close that follows it
-            lifecycle.stop(why);
+            lifecycle.stop(reason);
         }
-        lines.values().forEach(callers -> callers.stop(caller -> true, why));
+        waitQueues.values().forEach(callers -> callers.stop(caller -> true, reason));
     }
 
     /** Returns taken messages that reached no caller, and waits briefly for that. The backend must still be running. */
-    public void finish(Supplier<RuntimeException> why) {
-        await(HANDLERS_NANOS, this::quiet);
-        lines.values().forEach(callers -> callers.recall(why));
-        await(PUT_BACK_NANOS, this::quiet);
+    public void finish(Supplier<RuntimeException> reason) {
+        await(HANDOVER_TIMEOUT_NANOS, this::isIdle);
+        waitQueues.values().forEach(callers -> callers.recall(reason));
+        await(PUT_BACK_TIMEOUT_NANOS, this::isIdle);
     }
 
-    private boolean quiet() {
-        return lines.values().stream().allMatch(WaitingCallers::quiet);
+    private boolean isIdle() {
+        return waitQueues.values().stream().allMatch(WaitingCallers::isIdle);
     }
 
     private void await(long nanos, BooleanSupplier condition) {
         long start = System.nanoTime();
         boolean interrupted = false;
         while (!condition.getAsBoolean() && System.nanoTime() - start < nanos) {
-            LockSupport.parkNanos(this, LOOK_AGAIN_NANOS);
+            LockSupport.parkNanos(this, POLL_INTERVAL_NANOS);
             interrupted |= Thread.interrupted();
         }
         if (interrupted) {
@@ -151,8 +155,8 @@ public final class LocalConsumers {
     }
 
     /** Fails all callers, because the backend no longer responds. */
-    public void abandon(Supplier<RuntimeException> why) {
-        lines.values().forEach(callers -> callers.abandon(why));
+    public void abandon(Supplier<RuntimeException> reason) {
+        waitQueues.values().forEach(callers -> callers.abandon(reason));
         lifecycle.finishClose();
         returns.close();
     }

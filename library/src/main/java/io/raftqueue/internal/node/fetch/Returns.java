@@ -9,7 +9,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Returns {
     private static final Logger LOG = LoggerFactory.getLogger(Returns.class);
-    private static final long PAUSE_MILLIS = 100;
+    private static final long RETRY_DELAY_MILLIS = 100;
 
     /** The backend keeps retrying for as long as it runs. */
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
@@ -46,7 +46,7 @@ final class Returns {
     private final Map<Consumer<Boolean>, Integer> pending = new ConcurrentHashMap<>();
 
     /** The last failure that prevented a return, by queue. */
-    private final Map<String, Throwable> refusals = new ConcurrentHashMap<>();
+    private final Map<String, Throwable> lastFailures = new ConcurrentHashMap<>();
 
     Returns(QueueBackend backend, ScheduledExecutorService timer, Lifecycle lifecycle) {
         this.backend = backend;
@@ -67,9 +67,9 @@ final class Returns {
         }
         Consumer<Boolean> once = new Consumer<>() {
             @Override
-            public void accept(Boolean back) {
+            public void accept(Boolean returned) {
                 if (pending.remove(this) != null) {
-                    done.accept(back);
+                    done.accept(returned);
                 }
             }
         };
@@ -82,48 +82,48 @@ final class Returns {
         if (command == null) {
             return () -> done.accept(true);
         }
-        var known = new AtomicBoolean();
-        CompletableFuture<Result> result = Calls.begin(() ->
+        var resolved = new AtomicBoolean();
+        CompletableFuture<Result> result = Calls.start(() ->
                 backend.submit(command, System.nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
-                    if (known.compareAndSet(false, true)) {
-                        answered(messages, done, late);
+                    if (resolved.compareAndSet(false, true)) {
+                        onResult(messages, done, late);
                     }
                 }));
-        return () -> Calls.whenDone(result, (answer, failure) -> {
-            if ((failure != null && Causes.unwrapped(failure) instanceof OutcomeUnknownException)
-                    || !known.compareAndSet(false, true)) {
+        return () -> Calls.whenDone(result, (response, failure) -> {
+            if ((failure != null && Causes.unwrap(failure) instanceof OutcomeUnknownException)
+                    || !resolved.compareAndSet(false, true)) {
                 return; // the late-result callback handles the outcome
             }
             if (failure == null) {
-                answered(messages, done, answer);
+                onResult(messages, done, response);
             } else {
-                failed(messages, done, Causes.unwrapped(failure));
+                onFailure(messages, done, Causes.unwrap(failure));
             }
         });
     }
 
-    private void answered(List<FetchedMessage> messages, Consumer<Boolean> done, @Nullable Result answer) {
-        if (answer instanceof Result.Refused) {
+    private void onResult(List<FetchedMessage> messages, Consumer<Boolean> done, @Nullable Result response) {
+        if (response instanceof Result.Refused) {
             retry(messages, done); // they are resent as new messages, which need capacity
             return;
         }
-        refusals.remove(messages.get(0).queue());
-        if (answer instanceof Result.PutBack back && back.count() < messages.size()) {
+        lastFailures.remove(messages.get(0).queue());
+        if (response instanceof Result.PutBack returned && returned.count() < messages.size()) {
             LOG.info(
                     "{} of {} messages that were returned to queue {} were dropped: it was purged or "
                             + "deleted since they were taken, or their bodies could not be read",
-                    messages.size() - back.count(),
+                    messages.size() - returned.count(),
                     messages.size(),
                     messages.get(0).queue());
         }
-        if (answer == null && messages.get(0).lease() == null) {
+        if (response == null && messages.get(0).lease() == null) {
             LOG.warn(
                     "{} messages that were taken from queue {} reached no caller; whether they are back "
                             + "in it is not known: the response was lost",
                     messages.size(),
                     messages.get(0).queue());
         }
-        done.accept(answer != null);
+        done.accept(response != null);
     }
 
     private @Nullable Command command(List<FetchedMessage> messages) {
@@ -153,7 +153,7 @@ final class Returns {
         if (backend.formatLevel() >= putBack.level()) {
             return putBack;
         }
-        QueueFigures figures = backend.figures(queue);
+        ReplicatedQueueStats figures = backend.queueStats(queue);
         return figures == null || figures.uid() != queueUid
                 ? null // deleted in the meantime
                 : new Command.SendAll(
@@ -169,7 +169,7 @@ final class Returns {
                                 message.id(),
                                 Objects.requireNonNull(message.lease()).entry()))
                         .toList(),
-                DeliveryCommand.Ending.RELEASE,
+                DeliveryCommand.NackType.RELEASE,
                 -1,
                 null);
     }
@@ -178,21 +178,21 @@ final class Returns {
         return Objects.requireNonNull(message.body());
     }
 
-    private void failed(List<FetchedMessage> messages, Consumer<Boolean> done, Throwable failure) {
+    private void onFailure(List<FetchedMessage> messages, Consumer<Boolean> done, Throwable failure) {
         if (failure instanceof MessageTooLargeException && messages.size() > 1) {
             int half = messages.size() / 2;
-            var left = new AtomicInteger(2);
-            var allBack = new AtomicBoolean(true);
-            Consumer<Boolean> one = back -> {
-                allBack.compareAndSet(true, back);
-                if (left.decrementAndGet() == 0) {
-                    done.accept(allBack.get());
+            var remaining = new AtomicInteger(2);
+            var allReturned = new AtomicBoolean(true);
+            Consumer<Boolean> onHalfDone = returned -> {
+                allReturned.compareAndSet(true, returned);
+                if (remaining.decrementAndGet() == 0) {
+                    done.accept(allReturned.get());
                 }
             };
-            submit(messages.subList(0, half), one).run();
-            submit(messages.subList(half, messages.size()), one).run();
+            submit(messages.subList(0, half), onHalfDone).run();
+            submit(messages.subList(half, messages.size()), onHalfDone).run();
         } else if (!(failure instanceof ClosedException || failure instanceof NodeFailedException)) {
-            refusals.put(messages.get(0).queue(), failure);
+            lastFailures.put(messages.get(0).queue(), failure);
             retry(messages, done);
         } else if (lifecycle.isClosed()) { // otherwise close() reports it
             done.accept(false);
@@ -200,25 +200,25 @@ final class Returns {
     }
 
     private void retry(List<FetchedMessage> messages, Consumer<Boolean> done) {
-        var unused = timer.schedule(() -> submit(messages, done).run(), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        var unused = timer.schedule(() -> submit(messages, done).run(), RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns why the last attempt to return messages to this queue failed, or null if it succeeded. */
     @Nullable
-    Throwable refusal(String queue) {
-        return refusals.get(queue);
+    Throwable lastFailure(String queue) {
+        return lastFailures.get(queue);
     }
 
     /** Called when the node closes. Logs the messages that could not be returned, and notifies their callbacks. */
     void close() {
 
-        int left = pending.values().stream().mapToInt(messages -> messages).sum();
+        int remaining = pending.values().stream().mapToInt(messages -> messages).sum();
         List.copyOf(pending.keySet()).forEach(done -> done.accept(false));
-        if (left > 0) {
+        if (remaining > 0) {
             LOG.warn(
                     "{} messages that were taken reached no caller, and could not be returned before node"
                             + " {} stopped: they are lost",
-                    left,
+                    remaining,
                     backend.id());
         }
     }

@@ -7,7 +7,7 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
@@ -44,14 +44,14 @@ import org.slf4j.LoggerFactory;
  */
 final class WaitingCallers {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCallers.class);
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final String queue;
-    private final Asking how;
+    private final FetchMode mode;
     private final LocalConsumers consumers;
 
     @GuardedBy("this")
-    private final CallerLine line = new CallerLine();
+    private final CallerQueue waitQueue = new CallerQueue();
 
     @GuardedBy("this")
     private final Fetches fetches;
@@ -79,14 +79,14 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean retired;
 
-    WaitingCallers(String queue, Asking how, LocalConsumers consumers) {
+    WaitingCallers(String queue, FetchMode mode, LocalConsumers consumers) {
         this.queue = queue;
-        this.how = how;
+        this.mode = mode;
         this.consumers = consumers;
         this.fetches = new Fetches(consumers.memory);
-        this.commands = new FetchCommands(queue, how, consumers);
+        this.commands = new FetchCommands(queue, mode, consumers);
         this.handovers = new Handovers(this, consumers);
-        this.deadlines = new Deadlines(consumers.timer, consumers.clock, this::timeIsUp);
+        this.deadlines = new Deadlines(consumers.timer, consumers.clock, this::handleTimeout);
         this.failures = new CallerFailures(queue, consumers);
     }
 
@@ -99,21 +99,21 @@ final class WaitingCallers {
     }
 
     private synchronized void onEnter(Caller<?> caller, long waitNanos, List<Runnable> outside) {
-        Supplier<RuntimeException> ended = caller.owner.refusal();
-        Supplier<RuntimeException> refusal = ended != null ? ended : consumers.lifecycle.refusal();
-        if (refusal != null) {
-            outside.add(() -> caller.fail(refusal.get()));
+        Supplier<RuntimeException> ended = caller.owner.rejection();
+        Supplier<RuntimeException> rejection = ended != null ? ended : consumers.lifecycle.rejection();
+        if (rejection != null) {
+            outside.add(() -> caller.fail(rejection.get()));
         } else {
-            caller.leaving = () -> leave(caller);
-            line.add(caller);
-            deadlines.begin(caller, waitNanos, consumers.clock.getAsLong());
+            caller.onWithdraw = () -> leave(caller);
+            waitQueue.add(caller);
+            deadlines.start(caller, waitNanos, consumers.clock.getAsLong());
             uncovered(caller, outside);
         }
     }
 
     /** Retires this object if it has no callers or messages, so that deleted queues use no memory. */
     synchronized boolean retire() {
-        if (line.size == 0 && fetches.isEmpty() && handovers.isEmpty()) {
+        if (waitQueue.size == 0 && fetches.isEmpty() && handovers.isEmpty()) {
             retired = true;
             deadlines.stop();
         }
@@ -133,13 +133,13 @@ final class WaitingCallers {
                 return false;
             }
             event.accept(outside);
-            fetches.cancelNeedless(line.size, outside);
+            fetches.cancelUnneeded(waitQueue.size, outside);
             cover(outside);
             advance(outside);
         }
-        for (Runnable each : outside) {
+        for (Runnable action : outside) {
             try {
-                each.run();
+                action.run();
             } catch (RuntimeException
                     | Error e) { // such as a failure to create a thread; must not affect the next caller
                 LOG.error("a waiting caller could not be served", e);
@@ -149,7 +149,7 @@ final class WaitingCallers {
     }
 
     /** Re-evaluates the waiting callers after any relevant change. Never blocks. */
-    void next() {
+    void reevaluate() {
         change(outside -> {});
     }
 
@@ -158,13 +158,13 @@ final class WaitingCallers {
     private void advance(List<Runnable> outside) {
         noMemory = false;
         // Messages of a cancelled fetch must be returned first, or others would overtake them.
-        if (!paused && fetches.cancelled == 0 && line.firstUncovered != null) {
-            QueueFigures figures = consumers.backend.figures(queue);
-            long there = Asking.ready(how, figures);
-            if (there > fetches.messages && !gathers()) {
-                propose(there - fetches.messages, figures == null ? 0 : figures.bytes(), outside);
-            } else if (there == 0 && handovers.returning() == 0) {
-                outside.add(() -> consumers.backend.awaited(queue, how.leases()));
+        if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
+            ReplicatedQueueStats stats = consumers.backend.queueStats(queue);
+            long available = FetchMode.ready(mode, stats);
+            if (available > fetches.messages && !shouldDeferFetch()) {
+                propose(available - fetches.messages, stats == null ? 0 : stats.bytes(), outside);
+            } else if (available == 0 && handovers.returning() == 0) {
+                outside.add(() -> consumers.backend.watchQueue(queue, mode.leases()));
                 checkEmpty(outside);
             }
         }
@@ -175,24 +175,24 @@ final class WaitingCallers {
      * would.
      */
     @GuardedBy("this")
-    private boolean gathers() {
-        return line.size - line.covered < fetches.callers && !fetches.quiet();
+    private boolean shouldDeferFetch() {
+        return waitQueue.size - waitQueue.covered < fetches.callers && !fetches.isIdle();
     }
 
     /** Adjusts the number of covered callers to match the fetches in flight. */
     @GuardedBy("this")
     private void cover(List<Runnable> outside) {
-        while (line.covered < fetches.callers) {
-            Caller<?> next = line.coverNext();
+        while (waitQueue.covered < fetches.callers) {
+            Caller<?> next = waitQueue.coverNext();
             if (next == null) {
                 break;
             }
-            if (!next.waits) {
+            if (!next.waiting) {
                 notWaiting.remove(next);
             }
         }
-        while (line.covered > fetches.callers) {
-            Caller<?> last = line.uncoverLast();
+        while (waitQueue.covered > fetches.callers) {
+            Caller<?> last = waitQueue.uncoverLast();
             if (last != null) {
                 uncovered(last, outside);
             }
@@ -202,11 +202,11 @@ final class WaitingCallers {
     /** Handles a caller that has no fetch in flight. */
     @GuardedBy("this")
     private void uncovered(Caller<?> caller, List<Runnable> outside) {
-        Supplier<RuntimeException> why = caller.stopped;
-        if (why != null) {
+        Supplier<RuntimeException> reason = caller.stopReason;
+        if (reason != null) {
             remove(caller);
-            outside.add(() -> caller.fail(why.get()));
-        } else if (!caller.waits && !caller.checking) {
+            outside.add(() -> caller.fail(reason.get()));
+        } else if (!caller.waiting && !caller.checking) {
             notWaiting.add(caller);
         }
     }
@@ -218,22 +218,23 @@ final class WaitingCallers {
      *     member may lag, the fetch requests all that these callers want
      */
     @GuardedBy("this")
-    private void propose(long there, long bytesThere, List<Runnable> outside) {
+    private void propose(long available, long availableBytes, List<Runnable> outside) {
 
         var callers = new ArrayList<Caller<?>>(1);
         long wanted = 0;
         long deadline = 0;
         long now = consumers.clock.getAsLong();
-        long most = Math.min(there, FetchCommands.LARGEST);
-        for (Caller<?> next = line.firstUncovered; next != null && wanted < most; next = next.after) {
-            long until = next.waits ? now + next.timeoutNanos : next.due;
+        long max = Math.min(available, FetchCommands.MAX_MESSAGES);
+        for (Caller<?> next = waitQueue.firstUncovered; next != null && wanted < max; next = next.next) {
+            long until = next.waiting ? now + next.timeoutNanos : next.deadline;
             deadline = callers.isEmpty() || until - deadline > 0 ? until : deadline;
             callers.add(next);
             wanted += next.max;
         }
-        var fetch = new Fetch(callers, line.lastNumber, now, deadline);
+        var fetch = new Fetch(callers, waitQueue.lastSequence, now, deadline);
         // Under the lock, so that fetches and returns are applied in the order in which they are recorded here.
-        noMemory = !commands.submit(fetch, (int) Math.min(wanted, FetchCommands.LARGEST), most, bytesThere, this);
+        noMemory =
+                !commands.submit(fetch, (int) Math.min(wanted, FetchCommands.MAX_MESSAGES), max, availableBytes, this);
         if (noMemory) {
             return;
         }
@@ -242,9 +243,9 @@ final class WaitingCallers {
         cover(outside);
         outside.add(() -> Calls.whenDone(fetch.result, (result, failure) -> {
             if (failure == null) {
-                answered(fetch, result);
+                onResult(fetch, result);
             } else {
-                failed(fetch, Causes.unwrapped(failure));
+                failed(fetch, Causes.unwrap(failure));
             }
         }));
     }
@@ -257,7 +258,8 @@ final class WaitingCallers {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
             outside.add(() -> Calls.whenDone(
-                    consumers.backend.readBarrier(queue, caller.due), (done, failure) -> checked(caller, failure)));
+                    consumers.backend.readBarrier(queue, caller.deadline),
+                    (done, failure) -> checked(caller, failure)));
         }
         notWaiting.clear();
     }
@@ -269,15 +271,15 @@ final class WaitingCallers {
     private synchronized void onChecked(Caller<?> caller, @Nullable Throwable failure, List<Runnable> outside) {
         caller.checking = false;
         boolean empty = isEmpty();
-        if (line.isCovered(caller)) { // by a later fetch, which may serve the caller
+        if (waitQueue.isCovered(caller)) { // by a later fetch, which may serve the caller
             if (failure != null && caller.overdue) {
-                fail(caller, outOfTime(caller), outside);
+                fail(caller, timeoutException(caller), outside);
             }
         } else if (failure != null) {
-            fail(caller, Causes.unwrapped(failure), outside);
+            fail(caller, Causes.unwrap(failure), outside);
         } else if (empty) {
-            none(caller, outside);
-        } else if (caller.inLine) {
+            completeEmpty(caller, outside);
+        } else if (caller.enqueued) {
             uncovered(caller, outside);
         }
     }
@@ -286,15 +288,15 @@ final class WaitingCallers {
     @GuardedBy("this")
     private boolean isEmpty() {
         return handovers.returning() + fetches.cancelled == 0
-                && Asking.ready(how, consumers.backend.figures(queue)) == 0;
+                && FetchMode.ready(mode, consumers.backend.queueStats(queue)) == 0;
     }
 
     /** Handles the result of a fetch, which is null if it will never be known. May run on the backend's threads. */
-    void answered(Fetch fetch, @Nullable Result result) {
+    void onResult(Fetch fetch, @Nullable Result result) {
         if (result == null) {
             lost(fetch);
         } else {
-            commands.read(result, fetch.asked, messages -> arrived(fetch, messages));
+            commands.read(result, fetch.submittedAt, messages -> arrived(fetch, messages));
         }
     }
 
@@ -304,7 +306,7 @@ final class WaitingCallers {
 
     private synchronized void onArrived(Fetch fetch, List<FetchedMessage> messages, List<Runnable> outside) {
         fetches.settle(fetch, FetchedMessage.size(messages), outside);
-        if (fetch.underWay) {
+        if (fetch.inFlight) {
             fetch.arrived = messages;
             serve(outside);
         } else {
@@ -317,12 +319,12 @@ final class WaitingCallers {
     private void serve(List<Runnable> outside) {
         Fetch fetch = fetches.nextArrived();
         while (fetch != null && fetch.arrived != null) {
-            give(fetch.arrived, fetch.lastCaller, outside);
+            distribute(fetch.arrived, fetch.lastCaller, outside);
             // A fetch can be empty because it hit too many expired messages. The next fetch then continues.
             if (fetch.arrived.isEmpty() && isEmpty()) {
                 for (Caller<?> caller : fetch.callers) {
-                    if (!caller.waitedAfter(fetch.asked) && caller.stopped == null) {
-                        none(
+                    if (!caller.waitedAfter(fetch.submittedAt) && caller.stopReason == null) {
+                        completeEmpty(
                                 caller,
                                 outside); // otherwise a message may have arrived before its wait ended, so check again
                     }
@@ -337,10 +339,10 @@ final class WaitingCallers {
      * purge since.
      */
     @GuardedBy("this")
-    private void give(List<FetchedMessage> messages, long lastCaller, List<Runnable> outside) {
+    private void distribute(List<FetchedMessage> messages, long lastCaller, List<Runnable> outside) {
         int from = 0;
-        Caller<?> first = line.first;
-        while (from < messages.size() && first != null && first.number <= lastCaller) {
+        Caller<?> first = waitQueue.first;
+        while (from < messages.size() && first != null && first.sequence <= lastCaller) {
             Caller<?> caller = first;
             remove(caller);
             if (!caller.isGone()) {
@@ -348,7 +350,7 @@ final class WaitingCallers {
                 handovers.offer(caller, messages.subList(from, to), outside);
                 from = to;
             }
-            first = line.first;
+            first = waitQueue.first;
         }
         handovers.putBack(messages.subList(from, messages.size()), outside);
     }
@@ -372,9 +374,9 @@ final class WaitingCallers {
         }
         change(outside -> onFailed(fetch, failure, outside));
         if (failure instanceof NodeFailedException) {
-            consumers.end(() -> new NodeFailedException(String.valueOf(failure.getMessage()), failure));
+            consumers.stop(() -> new NodeFailedException(String.valueOf(failure.getMessage()), failure));
         } else if (failure instanceof ClosedException) {
-            consumers.end(() -> new ClosedException(String.valueOf(failure.getMessage()), failure));
+            consumers.stop(() -> new ClosedException(String.valueOf(failure.getMessage()), failure));
         }
     }
 
@@ -390,9 +392,10 @@ final class WaitingCallers {
             cover(outside);
         }
         for (Caller<?> caller : fetch.callers) {
-            boolean wantsToKnow = !caller.waits && caller.stopped == null && caller.due - fetch.deadline <= 0;
+            boolean needsResult = !caller.waiting && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;
             if (failure instanceof NotAllowedException
-                    || (wantsToKnow && (unknown || !line.isCovered(caller)))) { // otherwise another fetch may serve it
+                    || (needsResult
+                            && (unknown || !waitQueue.isCovered(caller)))) { // otherwise another fetch may serve it
                 fail(caller, failure, outside);
             }
         }
@@ -402,7 +405,7 @@ final class WaitingCallers {
     @GuardedBy("this")
     private void pause() {
         if (!paused) {
-            var unused = consumers.timer.schedule(this::resume, PAUSE_NANOS, TimeUnit.NANOSECONDS);
+            var unused = consumers.timer.schedule(this::resume, RETRY_DELAY_NANOS, TimeUnit.NANOSECONDS);
             paused = true;
         }
     }
@@ -426,12 +429,12 @@ final class WaitingCallers {
     private synchronized void onLost(Fetch fetch, List<Runnable> outside) {
         fetches.settle(fetch, 0, outside);
         if (fetches.remove(fetch)) { // otherwise it was cancelled or definitely failed
-            Caller<?> first = line.first;
+            Caller<?> first = waitQueue.first;
             for (int left = fetch.callers.size();
-                    left > 0 && first != null && first.number <= fetch.lastCaller;
+                    left > 0 && first != null && first.sequence <= fetch.lastCaller;
                     left--) {
                 fail(first, failures.unknown("the response was lost"), outside);
-                first = line.first;
+                first = waitQueue.first;
             }
             serve(outside);
         }
@@ -451,11 +454,11 @@ final class WaitingCallers {
     /** Removes a caller from the wait queue. Returns false if it was not enqueued. */
     @GuardedBy("this")
     private boolean remove(Caller<?> caller) {
-        if (!line.remove(caller)) {
+        if (!waitQueue.remove(caller)) {
             return false;
         }
         deadlines.remove(caller);
-        if (!caller.waits) {
+        if (!caller.waiting) {
             notWaiting.remove(caller);
         }
         caller.fetch = null;
@@ -463,9 +466,9 @@ final class WaitingCallers {
     }
 
     @GuardedBy("this")
-    private void none(Caller<?> caller, List<Runnable> outside) {
+    private void completeEmpty(Caller<?> caller, List<Runnable> outside) {
         if (remove(caller)) {
-            outside.add(caller::none);
+            outside.add(caller::completeEmpty);
         }
     }
 
@@ -480,17 +483,17 @@ final class WaitingCallers {
      * A caller whose wait has expired now needs a result. One whose cluster timeout has expired fails, unless the
      * backend is about to respond.
      */
-    private void timeIsUp() {
+    private void handleTimeout() {
         change(outside -> onTimeout(outside));
     }
 
     private synchronized void onTimeout(List<Runnable> outside) {
         long now = consumers.clock.getAsLong();
-        for (Caller<?> caller : deadlines.over(now)) {
-            if (caller.waits) {
+        for (Caller<?> caller : deadlines.pollExpired(now)) {
+            if (caller.waiting) {
                 endWait(caller, now, outside);
-            } else if (!deadlines.awaitsReplica(caller, now)) {
-                fail(caller, outOfTime(caller), outside);
+            } else if (!deadlines.tryGrantGracePeriod(caller, now)) {
+                fail(caller, timeoutException(caller), outside);
             }
         }
     }
@@ -498,39 +501,39 @@ final class WaitingCallers {
     @GuardedBy("this")
     private void endWait(Caller<?> caller, long now, List<Runnable> outside) {
         deadlines.remove(caller);
-        deadlines.begin(caller, 0, now);
-        if (!line.isCovered(caller)) {
+        deadlines.start(caller, 0, now);
+        if (!waitQueue.isCovered(caller)) {
             uncovered(caller, outside);
         }
     }
 
     @GuardedBy("this")
-    private RuntimeException outOfTime(Caller<?> caller) {
-        return line.isCovered(caller)
+    private RuntimeException timeoutException(Caller<?> caller) {
+        return waitQueue.isCovered(caller)
                 ? failures.unknown("the call timed out; if it was removed, it will be returned")
-                : failures.notBegun(caller, handovers.returning() > 0, noMemory);
+                : failures.notStarted(caller, handovers.returning() > 0, noMemory);
     }
 
     /**
      * Fails the matching callers immediately, except those that an in-flight fetch may serve, which fail only if it
      * does not.
      */
-    void stop(Predicate<Caller<?>> which, Supplier<RuntimeException> why) {
-        change(outside -> onStop(which, why, outside));
+    void stop(Predicate<Caller<?>> filter, Supplier<RuntimeException> reason) {
+        change(outside -> onStop(filter, reason, outside));
     }
 
     private synchronized void onStop(
-            Predicate<Caller<?>> which, Supplier<RuntimeException> why, List<Runnable> outside) {
+            Predicate<Caller<?>> filter, Supplier<RuntimeException> reason, List<Runnable> outside) {
         long now = consumers.clock.getAsLong();
-        Caller<?> next = line.first;
+        Caller<?> next = waitQueue.first;
         while (next != null) {
             Caller<?> caller = next;
-            next = caller.after;
-            if (which.test(caller)) {
-                caller.stopped = why;
-                if (caller.waits) {
+            next = caller.next;
+            if (filter.test(caller)) {
+                caller.stopReason = reason;
+                if (caller.waiting) {
                     endWait(caller, now, outside);
-                } else if (!line.isCovered(caller)) {
+                } else if (!waitQueue.isCovered(caller)) {
                     uncovered(caller, outside);
                 }
             }
@@ -538,29 +541,29 @@ final class WaitingCallers {
     }
 
     /** Returns whether no messages are being handed over or returned. */
-    synchronized boolean quiet() {
-        return handovers.isEmpty() && fetches.quiet();
+    synchronized boolean isIdle() {
+        return handovers.isEmpty() && fetches.isIdle();
     }
 
     /**
      * Returns messages that callers have not yet accepted because their threads are busy, and then fails these callers.
      */
-    void recall(Supplier<RuntimeException> why) {
-        change(outside -> handovers.recall(why, () -> failures.unknown(why), outside));
+    void recall(Supplier<RuntimeException> reason) {
+        change(outside -> handovers.recall(reason, () -> failures.unknown(reason), outside));
     }
 
     /** Fails all callers, because the backend no longer responds. */
-    void abandon(Supplier<RuntimeException> why) {
-        change(outside -> onAbandon(why, outside));
+    void abandon(Supplier<RuntimeException> reason) {
+        change(outside -> onAbandon(reason, outside));
     }
 
-    private synchronized void onAbandon(Supplier<RuntimeException> why, List<Runnable> outside) {
-        Caller<?> first = line.first;
+    private synchronized void onAbandon(Supplier<RuntimeException> reason, List<Runnable> outside) {
+        Caller<?> first = waitQueue.first;
         while (first != null) {
-            fail(first, failures.unknown(why), outside);
-            first = line.first;
+            fail(first, failures.unknown(reason), outside);
+            first = waitQueue.first;
         }
-        handovers.abandon(() -> failures.unknown(why), outside);
+        handovers.abandon(() -> failures.unknown(reason), outside);
     }
 
     /** Returns the number of messages that were removed but not yet handed over or returned. */

@@ -18,12 +18,12 @@
  *
  * <ul>
  *   <li>A taken message reaches one caller, or returns to its original position: {@code PutBackTest},
- *       {@code WaitingCallersStressTest}, {@code CallersOfAClusterTest}.
+ *       {@code WaitingCallersStressTest}, {@code ClusterCallersTest}.
  *   <li>The callers of a wait queue are served in arrival order, and each gets a result: {@code WaitingCallersTest},
- *       {@code CrowdStressTest}, {@code CallersAtClosingTest}.
+ *       {@code ManyCallersStressTest}, {@code CallersOnCloseTest}.
  *   <li>Both hold for any order of events: {@code CallersModelTest}.
- *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code GivingUpStressTest}.
- *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code LeasesOfAClusterTest}.
+ *   <li>No message overtakes one that is being returned, and none returns after a purge: {@code CancellationStressTest}.
+ *   <li>Waiting on an empty queue writes no log entry: {@code WaitingCallersTest}, {@code ClusterLeasesTest}.
  * </ul>
  */
 @NullMarked

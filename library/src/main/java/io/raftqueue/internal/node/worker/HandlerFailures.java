@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HandlerFailures {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerFailures.class);
-    private static final int TRACES_A_MINUTE = 10;
+    private static final int MAX_TRACES_PER_MINUTE = 10;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final WorkSource<?> queue;
@@ -29,10 +29,10 @@ final class HandlerFailures {
     private int traces;
 
     @GuardedBy("this")
-    private long minuteBegan;
+    private long windowStart;
 
     @GuardedBy("this")
-    private long leftOut;
+    private long suppressed;
 
     HandlerFailures(WorkSource<?> queue, @Nullable Consumer<HandlerFailure> listener) {
         this.queue = queue;
@@ -43,17 +43,17 @@ final class HandlerFailures {
     /**
      * @param handled the handler's messages; those that it settled are not reported, unless it settled all of them
      */
-    void tell(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
+    void report(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
         QueueSettings settings = queue.settings();
-        List<? extends LeasedDelivery<?>> open =
+        List<? extends LeasedDelivery<?>> unsettled =
                 handled.stream().filter(each -> !each.isSettled()).toList();
-        List<? extends LeasedDelivery<?>> failed = open.isEmpty() ? handled.subList(0, 1) : open;
+        List<? extends LeasedDelivery<?>> failed = unsettled.isEmpty() ? handled.subList(0, 1) : unsettled;
         String others = failed.size() == 1 ? "" : " (and " + (failed.size() - 1) + " more of its batch)";
         for (LeasedDelivery<?> delivery : failed) {
-            boolean dead = !delivery.isSettled() && delivery.isLast(settings);
+            boolean dead = !delivery.isSettled() && delivery.isLastAttempt(settings);
             try {
                 if (delivery == failed.get(0)) {
-                    log(delivery + others + " failed: " + next(delivery, settings, dead), dead, cause);
+                    log(delivery + others + " failed: " + describeOutcome(delivery, settings, dead), dead, cause);
                 }
                 if (listener != null) {
                     listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead));
@@ -70,17 +70,17 @@ final class HandlerFailures {
         boolean traced;
         synchronized (this) {
             long now = System.nanoTime();
-            if (traces == 0 || now - minuteBegan >= MINUTE_NANOS) {
-                minuteBegan = now;
+            if (traces == 0 || now - windowStart >= MINUTE_NANOS) {
+                windowStart = now;
                 traces = 0;
             }
-            traced = traces < TRACES_A_MINUTE;
+            traced = traces < MAX_TRACES_PER_MINUTE;
             if (traced) {
                 traces++;
-                others = leftOut;
-                leftOut = 0;
+                others = suppressed;
+                suppressed = 0;
             } else if (!dead) {
-                leftOut++;
+                suppressed++;
             }
         }
         if (traced) {
@@ -90,7 +90,7 @@ final class HandlerFailures {
         }
     }
 
-    private static String next(LeasedDelivery<?> delivery, QueueSettings settings, boolean dead) {
+    private static String describeOutcome(LeasedDelivery<?> delivery, QueueSettings settings, boolean dead) {
         if (delivery.isSettled()) {
             return "its handler had settled it";
         }
@@ -104,11 +104,11 @@ final class HandlerFailures {
 
     /** Returns the backoff before jitter, which may shorten it by up to 25%. */
     private static Duration delay(QueueSettings settings, int deliveryCount) {
-        long longest = settings.maxRetryDelay().toMillis();
+        long maxDelay = settings.maxRetryDelay().toMillis();
         long delay = settings.retryDelay().toMillis();
-        for (int i = 1; i < deliveryCount && delay < longest; i++) {
+        for (int i = 1; i < deliveryCount && delay < maxDelay; i++) {
             delay *= 2;
         }
-        return Duration.ofMillis(Math.min(longest, delay));
+        return Duration.ofMillis(Math.min(maxDelay, delay));
     }
 }

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
  * @param <T> the payload type
  */
 final class HandlerLeases<T> {
-    private static final long SHORTEST_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long LONGEST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final HandlingWorker<T> worker;
 
@@ -50,13 +50,14 @@ final class HandlerLeases<T> {
                 return;
             }
             OptionalLong shortest = runs.stream()
-                    .filter(run -> !run.givenUp)
+                    .filter(run -> !run.abandoned)
                     .flatMap(run -> run.messages.stream())
                     .mapToLong(message -> message.leaseNanos())
                     .min();
             if (shortest.isPresent()) {
-                long between = Math.max(SHORTEST_CHECK_NANOS, Math.min(LONGEST_CHECK_NANOS, shortest.getAsLong() / 4));
-                long wait = between - Math.floorMod(System.nanoTime(), between);
+                long interval = Math.max(
+                        MIN_CHECK_INTERVAL_NANOS, Math.min(MAX_CHECK_INTERVAL_NANOS, shortest.getAsLong() / 4));
+                long wait = interval - Math.floorMod(System.nanoTime(), interval);
                 var unused = timer.schedule(this::check, wait, TimeUnit.NANOSECONDS);
                 scheduled = true; // set last: if scheduling runs out of memory, the next message retries
             }
@@ -68,28 +69,28 @@ final class HandlerLeases<T> {
      * a thread, because an executor may silently drop tasks.
      */
     private void check() {
-        List<LeasedDelivery<T>> late = new ArrayList<>();
-        List<HandlerRun<T>> forgotten = new ArrayList<>();
+        List<LeasedDelivery<T>> due = new ArrayList<>();
+        List<HandlerRun<T>> starved = new ArrayList<>();
         synchronized (worker) {
             scheduled = false;
             scheduleCheck();
             long now = System.nanoTime();
             for (HandlerRun<T> run : runs) {
-                if (run.waits() && !run.hasTime(now)) {
-                    forgotten.add(run);
+                if (run.isQueued() && !run.isWithinMaxRun(now)) {
+                    starved.add(run);
                 } else if (run.needsLeases(now)) {
-                    run.messages.stream().filter(HandlerLeases::isLate).forEach(late::add);
+                    run.messages.stream().filter(HandlerLeases::needsExtension).forEach(due::add);
                 }
             }
         }
-        if (!late.isEmpty()) {
-            worker.queue.extend(late, late.get(0).leaseNanos());
+        if (!due.isEmpty()) {
+            worker.queue.extend(due, due.get(0).leaseNanos());
         }
-        forgotten.forEach(run ->
-                worker.refused(run, "no thread became available within " + TimeText.of(worker.options.maxRun())));
+        starved.forEach(run ->
+                worker.onRejected(run, "no thread became available within " + TimeText.of(worker.options.maxRun())));
     }
 
-    private static boolean isLate(LeasedDelivery<?> message) {
+    private static boolean needsExtension(LeasedDelivery<?> message) {
         return !message.hasEnded() && message.leaseRemaining().toNanos() < message.leaseNanos() / 3 * 2;
     }
 }

@@ -20,7 +20,7 @@ final class HandlerRun<T> implements Runnable {
     List<LeasedDelivery<T>> messages = new ArrayList<>(1);
 
     /** How many more messages the batch can hold. */
-    int room;
+    int remainingCapacity;
 
     /** The total payload size. */
     long bytes;
@@ -28,8 +28,8 @@ final class HandlerRun<T> implements Runnable {
     /** The number of messages whose settlement is known or will not be attempted. */
     int settled;
 
-    private final long came = System.nanoTime();
-    private long begun;
+    private final long arrivedAt = System.nanoTime();
+    private long startedAt;
 
     /** The handler's thread while it runs. */
     @Nullable
@@ -37,29 +37,29 @@ final class HandlerRun<T> implements Runnable {
 
     /** The thread that submitted this run to the executor. */
     @Nullable
-    Thread asks;
+    Thread submitter;
 
     /** Whether the handler has returned. */
     boolean handled;
 
     /** Whether this run needs no further work. */
-    boolean over;
+    boolean finished;
 
     /** Whether the handler is closing this or another worker. */
-    boolean closes;
+    boolean closingWorker;
 
     /**
      * Whether the worker closed and stopped waiting for this run. The handler was interrupted once and may still clean
      * up.
      */
-    boolean givenUp;
+    boolean abandoned;
 
     /** Whether the handler is exiting the JVM, and so never returns. */
-    boolean exits;
+    boolean exitingJvm;
 
-    HandlerRun(HandlingWorker<T> worker, LeasedDelivery<T> first, int room) {
+    HandlerRun(HandlingWorker<T> worker, LeasedDelivery<T> first, int remainingCapacity) {
         this.worker = worker;
-        this.room = room;
+        this.remainingCapacity = remainingCapacity;
         this.bytes = first.size();
         messages.add(first);
     }
@@ -67,22 +67,22 @@ final class HandlerRun<T> implements Runnable {
     void add(LeasedDelivery<T> next) {
         messages.add(next);
         bytes += next.size();
-        room--;
+        remainingCapacity--;
     }
 
     /**
      * Returns whether the message can join this batch: it must fit, and the queue must not have been recreated in
      * between.
      */
-    boolean takes(LeasedDelivery<T> other) {
-        return room > 0
+    boolean canAdd(LeasedDelivery<T> other) {
+        return remainingCapacity > 0
                 && bytes + other.size() <= MAX_BATCH_BYTES
                 && messages.get(0).queueUid() == other.queueUid();
     }
 
     /** Returns the nanoseconds since the first message arrived. */
     long age() {
-        return System.nanoTime() - came;
+        return System.nanoTime() - arrivedAt;
     }
 
     @Override
@@ -91,30 +91,30 @@ final class HandlerRun<T> implements Runnable {
     }
 
     /** Starts the run on this thread, dropping deliveries that have become stale. Returns false if none is left. */
-    boolean begin() {
-        List<LeasedDelivery<T>> own =
+    boolean start() {
+        List<LeasedDelivery<T>> live =
                 messages.stream().filter(each -> !each.hasEnded()).toList();
-        if (over || own.isEmpty()) {
+        if (finished || live.isEmpty()) {
             return false;
         }
-        messages = own;
-        begun = System.nanoTime();
+        messages = live;
+        startedAt = System.nanoTime();
         thread = Thread.currentThread();
         return true;
     }
 
     /** Returns whether the leases should be extended: the handler is running or waiting for a thread. */
     boolean needsLeases(long now) {
-        return (waits() || thread != null) && !givenUp && hasTime(now);
+        return (isQueued() || thread != null) && !abandoned && isWithinMaxRun(now);
     }
 
-    boolean hasTime(long now) {
-        return now - (waits() ? came : begun) < Calls.nanos(worker.options.maxRun());
+    boolean isWithinMaxRun(long now) {
+        return now - (isQueued() ? arrivedAt : startedAt) < Calls.nanos(worker.options.maxRun());
     }
 
     /** Returns whether this run is waiting for a thread. */
-    boolean waits() {
-        return begun == 0 && !over;
+    boolean isQueued() {
+        return startedAt == 0 && !finished;
     }
 
     @Override

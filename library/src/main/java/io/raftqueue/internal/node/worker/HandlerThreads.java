@@ -18,28 +18,28 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandlerThreads implements AutoCloseable {
     private final Executor executor;
-    private final @Nullable ExecutorService own;
+    private final @Nullable ExecutorService ownedExecutor;
 
     /**
      * @param concurrency the maximum number of concurrent handlers
      */
-    HandlerThreads(String name, int most, @Nullable Executor given) {
-        if (given == null) {
-            ExecutorService threads = threads(name, most);
-            this.own = threads;
+    HandlerThreads(String name, int concurrency, @Nullable Executor userExecutor) {
+        if (userExecutor == null) {
+            ExecutorService threads = newExecutor(name, concurrency);
+            this.ownedExecutor = threads;
             this.executor = threads;
         } else {
-            this.own = null;
-            this.executor = given;
+            this.ownedExecutor = null;
+            this.executor = userExecutor;
         }
     }
 
-    private static ExecutorService threads(String name, int most) {
-        String each = "raftqueue-" + name + "-handler-";
+    private static ExecutorService newExecutor(String name, int concurrency) {
+        String prefix = "raftqueue-" + name + "-handler-";
         try { // Java 21 and later
             Class<?> builder = Class.forName("java.lang.Thread$Builder");
             Object named = builder.getMethod("name", String.class, long.class)
-                    .invoke(Thread.class.getMethod("ofVirtual").invoke(null), each, 1L);
+                    .invoke(Thread.class.getMethod("ofVirtual").invoke(null), prefix, 1L);
             return (ExecutorService) Executors.class
                     .getMethod("newThreadPerTaskExecutor", ThreadFactory.class)
                     .invoke(null, builder.getMethod("factory").invoke(named));
@@ -47,12 +47,13 @@ final class HandlerThreads implements AutoCloseable {
             AtomicInteger count = new AtomicInteger();
             // With a task queue, the thread that finishes a handler starts the next one, which avoids a wakeup.
             var threads = new ThreadPoolExecutor(
-                    most,
-                    most,
+                    concurrency,
+                    concurrency,
                     2,
                     TimeUnit.SECONDS,
                     new LinkedBlockingQueue<>(),
-                    task -> DaemonThreads.named(each + count.incrementAndGet()).newThread(task));
+                    task -> DaemonThreads.named(prefix + count.incrementAndGet())
+                            .newThread(task));
             threads.allowCoreThreadTimeOut(true);
             return threads;
         }
@@ -61,31 +62,31 @@ final class HandlerThreads implements AutoCloseable {
     /**
      * @param onRejected called if the task will not run, for example because no thread can be created
      */
-    void execute(Runnable task, Consumer<Throwable> refused) {
+    void execute(Runnable task, Consumer<Throwable> onRejected) {
         try {
             executor.execute(task);
         } catch (RuntimeException | Error e) {
-            refused.accept(e);
+            onRejected.accept(e);
         }
     }
 
     /** Changes the concurrency limit. Running handlers are not affected. */
-    void resize(int most) {
-        if (own instanceof ThreadPoolExecutor pool) { // virtual threads have no limit
-            if (most < pool.getCorePoolSize()) {
-                pool.setCorePoolSize(most);
-                pool.setMaximumPoolSize(most);
+    void resize(int concurrency) {
+        if (ownedExecutor instanceof ThreadPoolExecutor pool) { // virtual threads have no limit
+            if (concurrency < pool.getCorePoolSize()) {
+                pool.setCorePoolSize(concurrency);
+                pool.setMaximumPoolSize(concurrency);
             } else {
-                pool.setMaximumPoolSize(most);
-                pool.setCorePoolSize(most);
+                pool.setMaximumPoolSize(concurrency);
+                pool.setCorePoolSize(concurrency);
             }
         }
     }
 
     @Override
     public void close() {
-        if (own != null) {
-            own.shutdown();
+        if (ownedExecutor != null) {
+            ownedExecutor.shutdown();
         }
     }
 }

@@ -36,20 +36,20 @@ final class HandlingWorker<T> implements Worker {
     private final HandlerThreads threads;
     private final Workers workers;
     private final Intake<T> intake;
-    private final Settling<T> settling;
+    private final Settler<T> settler;
     private final HandlerLeases<T> leases;
     private final HandlerFailures failures;
 
     @GuardedBy("this")
-    private final Draining<T> draining;
+    private final Drainer<T> drainer;
 
-    private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings rejectionWarnings = new LimitedWarnings(1, LOG::warn);
 
     @GuardedBy("this")
     private final Set<HandlerRun<T>> runs = new LinkedHashSet<>();
 
     /** Completes when the worker is closed and its handlers have finished, or when the node fails. */
-    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> terminated = new CompletableFuture<>();
 
     /** The number of runs that were handled and are being settled. */
     @GuardedBy("this")
@@ -66,66 +66,67 @@ final class HandlingWorker<T> implements Worker {
                 new HandlerThreads(workers.nodeId + "-" + queue.name(), options.concurrency(), options.executor());
         this.workers = workers;
         // A user's executor may run the handler on the calling thread.
-        Executor answers = options.executor() == null ? workers.readers : workers.callbacks;
-        this.intake = new Intake<>(this, queue, workers.timer, answers, threads, work);
-        this.settling = new Settling<>(this, workers.timer);
+        Executor dispatchExecutor = options.executor() == null ? workers.readers : workers.callbacks;
+        this.intake = new Intake<>(this, queue, workers.timer, dispatchExecutor, threads, work);
+        this.settler = new Settler<>(this, workers.timer);
         this.leases = new HandlerLeases<>(this, runs, workers.timer);
         this.failures = new HandlerFailures(queue, options.onFailure());
-        this.draining = new Draining<>(this, runs, options.drain());
+        this.drainer = new Drainer<>(this, runs, options.drain());
     }
 
     /** Requests messages if there are free slots. */
-    void ask() {
-        intake.ask();
+    void requestMessages() {
+        intake.requestMessages();
     }
 
     /** Returns how many more handlers may start under the given concurrency limit. */
-    synchronized int free(int most) {
-        return Math.min(most - running(), 2 * most - runs.size());
+    synchronized int freeSlots(int limit) {
+        return Math.min(limit - running(), 2 * limit - runs.size());
     }
 
-    synchronized void arrived(List<HandlerRun<T>> come) {
-        runs.addAll(come);
+    synchronized void addRuns(List<HandlerRun<T>> newRuns) {
+        runs.addAll(newRuns);
         leases.scheduleCheck();
     }
 
     void nodeFailed(NodeFailedException failure) {
-        ended.completeExceptionally(failure);
+        terminated.completeExceptionally(failure);
     }
 
     /** Runs the handler on this thread, and settles its messages. */
     void run(HandlerRun<T> run) {
-        if (!begin(run)) {
+        if (!startRun(run)) {
             return;
         }
-        if (run.asks == Thread.currentThread()) { // the user's executor runs it inline, which must not block other runs
-            intake.passOnElsewhere();
+        if (run.submitter
+                == Thread.currentThread()) { // the user's executor runs it inline, which must not block other runs
+            intake.dispatchAsync();
         }
         Settlement outcome = handle(run);
-        boolean interrupted = end(run);
-        settling.settle(run, outcome, interrupted);
-        intake.free();
+        boolean interrupted = onHandlerReturned(run);
+        settler.settle(run, outcome, interrupted);
+        intake.onSlotFreed();
     }
 
     /** Returns false if the run was released by a close or pause, or if all its deliveries are stale. */
-    private boolean begin(HandlerRun<T> run) {
+    private boolean startRun(HandlerRun<T> run) {
         synchronized (this) {
-            if (run.over) {
+            if (run.finished) {
                 return false;
             }
-            if (run.begin()) {
+            if (run.start()) {
                 workers.handlers.put(Thread.currentThread(), this);
                 return true;
             }
         }
-        over(run);
+        finishRun(run);
         return false;
     }
 
     private Settlement handle(HandlerRun<T> run) {
         boolean before = Thread.currentThread().isInterrupted();
         try {
-            work.handler().handle(queue.together(run.messages));
+            work.handler().handle(queue.asBatch(run.messages));
             boolean interrupted = Thread.currentThread().isInterrupted() && !before;
             if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
                 // The standard idiom restores the interrupt flag and returns.
@@ -133,81 +134,81 @@ final class HandlingWorker<T> implements Worker {
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
-            if (!isGivenUp(run)) { // otherwise close() has already logged it
-                failures.tell(run.messages, e);
+            if (!isAbandoned(run)) { // otherwise close() has already logged it
+                failures.report(run.messages, e);
             }
             return Settlement.nack(Causes.textOf(e, e::toString));
         }
     }
 
     /** Records that the handler has returned. Returns true if {@link #close()} had abandoned it. */
-    private synchronized boolean end(HandlerRun<T> run) {
+    private synchronized boolean onHandlerReturned(HandlerRun<T> run) {
         run.thread = null;
         workers.handlers.remove(Thread.currentThread());
         run.handled = true;
         handled++;
-        if (run.givenUp) {
+        if (run.abandoned) {
             boolean interrupted = Thread.interrupted(); // do not leak the interrupt to the executor
             LOG.debug("{} ended, interrupted: {}", run, interrupted);
-        } else if (run.asks == Thread.currentThread()) {
+        } else if (run.submitter == Thread.currentThread()) {
             // The user's executor ran it inline on a library thread, which goes on to dispatch other messages.
             boolean unused = Thread.interrupted();
         }
-        return run.givenUp;
+        return run.abandoned;
     }
 
     /** Releases the messages of a run that got no thread, because another worker may have one. */
-    void refused(HandlerRun<T> run, Object why) {
+    void onRejected(HandlerRun<T> run, Object reason) {
         synchronized (this) {
-            if (!run.waits()) {
+            if (!run.isQueued()) {
                 return; // already released by a close, or just started
             }
             release(run);
         }
-        refusals.add(
+        rejectionWarnings.add(
                 "no thread for a worker of queue " + queue.name()
                         + ": its messages are released, and it will retry; give it an executor with " + concurrency()
                         + " free threads or more, or lower its concurrency: "
-                        + why,
+                        + reason,
                 System.nanoTime());
-        intake.waitAMoment();
-        settling.settle(run, run.messages, Settlement.release());
+        intake.backOff();
+        settler.settle(run, run.messages, Settlement.release());
     }
 
     /** Ensures that no handler gets this run. */
     @GuardedBy("this")
     private void release(HandlerRun<T> run) {
-        run.over = true;
-        intake.forget(run);
+        run.finished = true;
+        intake.remove(run);
     }
 
     /** Records that this many messages of the run are settled, or never will be. */
-    void settled(HandlerRun<T> run, int messages) {
+    void onSettled(HandlerRun<T> run, int messages) {
         boolean all;
         synchronized (this) {
             run.settled += messages;
             all = run.settled == run.messages.size();
         }
         if (all) {
-            over(run);
+            finishRun(run);
         }
     }
 
     /** Finishes the run and frees its slot. */
-    void over(HandlerRun<T> run) {
+    void finishRun(HandlerRun<T> run) {
         synchronized (this) {
-            run.over = true;
+            run.finished = true;
             if (runs.remove(run) && run.handled) {
                 handled--;
             }
             notifyAll();
         }
-        forget();
-        intake.free();
+        deregisterIfDone();
+        intake.onSlotFreed();
     }
 
     /** Records that no more messages will arrive. */
-    synchronized void noMore() {
+    synchronized void markClosed() {
         closed = true;
     }
 
@@ -215,8 +216,8 @@ final class HandlingWorker<T> implements Worker {
         return closed;
     }
 
-    synchronized boolean isGivenUp(HandlerRun<T> run) {
-        return run.givenUp;
+    synchronized boolean isAbandoned(HandlerRun<T> run) {
+        return run.abandoned;
     }
 
     @Override
@@ -240,8 +241,8 @@ final class HandlingWorker<T> implements Worker {
     }
 
     @Override
-    public void resize(int most) {
-        intake.resize(most);
+    public void resize(int limit) {
+        intake.resize(limit);
     }
 
     @Override
@@ -252,66 +253,66 @@ final class HandlingWorker<T> implements Worker {
     /** Stops leasing, and releases messages whose handler has not started. The first call starts the drain timeout. */
     void stop() {
         synchronized (this) {
-            draining.begin();
+            drainer.start();
             closed = true;
         }
-        intake.recall();
+        intake.cancelPending();
     }
 
-    void releaseUnbegun() {
+    void releasePending() {
         List<HandlerRun<T>> all;
         synchronized (this) {
             all = List.copyOf(runs);
         }
-        releaseUnbegun(all);
+        releasePending(all);
     }
 
     /**
      * @param candidates a subset of {@link #runs}
      */
-    void releaseUnbegun(Collection<HandlerRun<T>> which) {
-        List<HandlerRun<T>> unbegun = new ArrayList<>();
+    void releasePending(Collection<HandlerRun<T>> candidates) {
+        List<HandlerRun<T>> pending = new ArrayList<>();
         synchronized (this) {
-            for (HandlerRun<T> run : which) {
-                if (run.waits()) {
+            for (HandlerRun<T> run : candidates) {
+                if (run.isQueued()) {
                     release(run);
-                    unbegun.add(run);
+                    pending.add(run);
                 }
             }
         }
-        unbegun.forEach(run -> settling.settle(run, run.messages, Settlement.release()));
+        pending.forEach(run -> settler.settle(run, run.messages, Settlement.release()));
     }
 
     @Override
     public void close() {
         stop();
-        HandlingWorker<?> own = workers.handlers.get(Thread.currentThread());
-        if (own != null) {
-            own.closesInHandler();
+        HandlingWorker<?> callingWorker = workers.handlers.get(Thread.currentThread());
+        if (callingWorker != null) {
+            callingWorker.markHandlerClosing();
         }
-        drain(own != null);
+        drain(callingWorker != null);
         threads.close();
-        forget();
+        deregisterIfDone();
     }
 
-    private synchronized void closesInHandler() {
-        draining.closesInHandler();
+    private synchronized void markHandlerClosing() {
+        drainer.markHandlerClosing();
     }
 
     private synchronized void drain(boolean inHandler) {
-        draining.await(intake::isQuiet, inHandler);
+        drainer.await(intake::isIdle, inHandler);
     }
 
     /** Deregisters this worker from the node once it is stopped and its last handler has returned. */
-    private void forget() {
-        boolean isOver;
+    private void deregisterIfDone() {
+        boolean drained;
         boolean isEmpty;
         synchronized (this) {
-            isOver = draining.isOver();
-            isEmpty = draining.hasBegun() && runs.isEmpty();
+            drained = drainer.isFinished();
+            isEmpty = drainer.isStarted() && runs.isEmpty();
         }
-        if (isOver) {
-            ended.complete(null);
+        if (drained) {
+            terminated.complete(null);
         }
         if (isEmpty) {
             workers.remove(this);
@@ -320,17 +321,17 @@ final class HandlingWorker<T> implements Worker {
 
     @Override
     public void join() throws InterruptedException {
-        var stop = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
+        var shutdownHook = new Thread(workers.closeNode, "raftqueue-" + workers.nodeId + "-shutdown");
         try {
-            Runtime.getRuntime().addShutdownHook(stop);
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
         } catch (IllegalStateException e) { // the JVM is already shutting down
             workers.closeNode.run();
         }
         try {
-            Calls.awaitInterruptibly(ended);
+            Calls.awaitInterruptibly(terminated);
         } finally {
             try {
-                Runtime.getRuntime().removeShutdownHook(stop);
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException e) {
                 LOG.debug("worker of queue {} stopped because the JVM is shutting down", queue.name());
             }

@@ -26,22 +26,22 @@ import org.slf4j.LoggerFactory;
  */
 final class Intake<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
-    private static final long PAUSE_MILLIS = 200;
+    private static final long RETRY_DELAY_MILLIS = 200;
 
     /** A longer delay after an authorization failure, which only an operator can fix. */
-    private static final long REFUSED_MILLIS = 2_000;
+    private static final long NOT_ALLOWED_DELAY_MILLIS = 2_000;
 
     /** A request for messages. */
-    private final class Ask {
+    private final class LeaseRequest {
         final int messages;
-        final CompletableFuture<Deliveries<T>> answer;
+        final CompletableFuture<Deliveries<T>> response;
 
         /** Whether its messages are no longer wanted. */
-        boolean recalled;
+        boolean cancelled;
 
-        Ask(int messages, long waitNanos) {
+        LeaseRequest(int messages, long waitNanos) {
             this.messages = messages;
-            this.answer = queue.lease(messages, waitNanos, answers);
+            this.response = queue.lease(messages, waitNanos, dispatchExecutor);
         }
     }
 
@@ -51,16 +51,16 @@ final class Intake<T> {
     private final HandlerThreads threads;
 
     /** Dispatches runs to handler threads. User callbacks may block the node's own executor. */
-    private final Executor answers;
+    private final Executor dispatchExecutor;
 
     @GuardedBy("worker")
-    private final Set<Ask> asked = new LinkedHashSet<>();
+    private final Set<LeaseRequest> inFlight = new LinkedHashSet<>();
 
     /** Messages that have not been submitted to a thread yet. */
     @GuardedBy("worker")
-    private final UnbegunMessages<T> arrived;
+    private final PendingMessages<T> pending;
 
-    private final LimitedWarnings refusals = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings rejectionWarnings = new LimitedWarnings(1, LOG::warn);
 
     /** The maximum number of concurrent handlers. */
     @GuardedBy("worker")
@@ -72,21 +72,21 @@ final class Intake<T> {
 
     /** Whether the intake is backing off after a failure. */
     @GuardedBy("worker")
-    private boolean waits;
+    private boolean backingOff;
 
     Intake(
             HandlingWorker<T> worker,
             WorkSource<T> queue,
             ScheduledExecutorService timer,
-            Executor answers,
+            Executor dispatchExecutor,
             HandlerThreads threads,
             Work<T> work) {
         this.worker = worker;
         this.queue = queue;
         this.timer = timer;
-        this.answers = answers;
+        this.dispatchExecutor = dispatchExecutor;
         this.threads = threads;
-        this.arrived = new UnbegunMessages<>(worker, queue, work);
+        this.pending = new PendingMessages<>(worker, queue, work);
         this.concurrency = worker.options.concurrency();
     }
 
@@ -95,138 +95,139 @@ final class Intake<T> {
      * slots are free, so that an idle worker has few waiting callers and a busy one does not lease one message at a
      * time. A batch worker has only one request in flight, which ends with the fill time of the current batch.
      */
-    void ask() {
-        askForMore();
+    void requestMessages() {
+        requestMore();
         // Checked last: if the fill time had already elapsed, no request times out with it and nothing else would start
         // the batch.
         if (hasNext()) {
-            passOnElsewhere();
+            dispatchAsync();
         }
     }
 
-    private void askForMore() {
-        Ask asking;
+    private void requestMore() {
+        LeaseRequest request;
         synchronized (worker) {
-            int expected = asked.stream().mapToInt(each -> each.messages).sum();
-            int wanted = arrived.wanted(worker.free(concurrency)) - expected;
-            int least = asked.isEmpty() ? 1 : arrived.batches() ? Integer.MAX_VALUE : Math.max(1, concurrency / 4);
-            if (worker.isClosed() || paused || waits || wanted < least) {
+            int expected = inFlight.stream().mapToInt(each -> each.messages).sum();
+            int wanted = pending.wanted(worker.freeSlots(concurrency)) - expected;
+            int minRequest =
+                    inFlight.isEmpty() ? 1 : pending.isBatching() ? Integer.MAX_VALUE : Math.max(1, concurrency / 4);
+            if (worker.isClosed() || paused || backingOff || wanted < minRequest) {
                 return;
             }
-            asking = new Ask(wanted, arrived.fillNanos());
-            asked.add(asking);
+            request = new LeaseRequest(wanted, pending.fillNanos());
+            inFlight.add(request);
         }
-        Calls.whenDone(asking.answer, (deliveries, failure) -> answered(asking, deliveries, failure));
+        Calls.whenDone(request.response, (deliveries, failure) -> onResponse(request, deliveries, failure));
     }
 
-    private void answered(Ask asking, @Nullable Deliveries<T> deliveries, @Nullable Throwable failure) {
-        List<HandlerRun<T>> begun = List.of();
+    private void onResponse(LeaseRequest request, @Nullable Deliveries<T> deliveries, @Nullable Throwable failure) {
+        List<HandlerRun<T>> newRuns = List.of();
         synchronized (worker) {
-            asked.remove(asking);
+            inFlight.remove(request);
             if (deliveries != null) {
-                begun = arrived.add(deliveries);
-                worker.arrived(begun);
-            } else if (failure != null && !worker.isClosed() && !asking.recalled) {
-                failed(Causes.unwrapped(failure));
+                newRuns = pending.add(deliveries);
+                worker.addRuns(newRuns);
+            } else if (failure != null && !worker.isClosed() && !request.cancelled) {
+                onFailure(Causes.unwrap(failure));
             }
             worker.notifyAll();
         }
-        if (failure != null && Causes.unwrapped(failure) instanceof NodeFailedException failed) {
+        if (failure != null && Causes.unwrap(failure) instanceof NodeFailedException failed) {
             worker.nodeFailed(failed);
         }
         if (worker.isClosed()) {
-            worker.releaseUnbegun();
-        } else if (asking.recalled) {
-            worker.releaseUnbegun(begun);
-            ask();
+            worker.releasePending();
+        } else if (request.cancelled) {
+            worker.releasePending(newRuns);
+            requestMessages();
         } else {
-            passOn();
+            dispatch();
         }
     }
 
     /** Dispatches messages to handler threads in order, and requests more. */
-    private void passOn() {
+    private void dispatch() {
         for (HandlerRun<T> next = next(); next != null; next = next()) {
             HandlerRun<T> run = next;
-            run.asks = Thread.currentThread();
-            threads.execute(run, refusal -> worker.refused(run, refusal));
+            run.submitter = Thread.currentThread();
+            threads.execute(run, rejection -> worker.onRejected(run, rejection));
         }
-        ask();
+        requestMessages();
     }
 
     private @Nullable HandlerRun<T> next() {
         synchronized (worker) {
-            return hasNext() ? arrived.next() : null;
+            return hasNext() ? pending.next() : null;
         }
     }
 
     private boolean hasNext() {
         synchronized (worker) {
-            return !paused && arrived.hasNext() && worker.running() - arrived.size() < concurrency;
+            return !paused && pending.hasNext() && worker.running() - pending.size() < concurrency;
         }
     }
 
     /** Runs {@link #dispatch} on another thread, because a user's executor may run handlers inline. */
-    void passOnElsewhere() {
-        answers.execute(this::passOn);
+    void dispatchAsync() {
+        dispatchExecutor.execute(this::dispatch);
     }
 
     /** Called when a slot becomes free. */
-    void free() {
-        boolean wait;
+    void onSlotFreed() {
+        boolean hasPending;
         synchronized (worker) {
-            wait = arrived.size() > 0;
+            hasPending = pending.size() > 0;
         }
-        if (wait) {
-            passOnElsewhere();
+        if (hasPending) {
+            dispatchAsync();
         } else {
-            ask();
+            requestMessages();
         }
     }
 
-    private void failed(Throwable failure) {
-        if (Settling.isForGood(failure)) {
-            worker.noMore(); // running handlers are still settled if possible
+    private void onFailure(Throwable failure) {
+        if (Settler.isFatal(failure)) {
+            worker.markClosed(); // running handlers are still settled if possible
             return;
         }
-        boolean refused = failure instanceof NotAllowedException;
-        if (refused) {
-            refusals.add(
+        boolean notAllowed = failure instanceof NotAllowedException;
+        if (notAllowed) {
+            rejectionWarnings.add(
                     "the worker of queue " + queue.name() + " cannot receive messages, and will retry: "
                             + failure.getMessage(),
                     System.nanoTime());
         }
-        waitAMoment(refused ? REFUSED_MILLIS : PAUSE_MILLIS);
+        backOff(notAllowed ? NOT_ALLOWED_DELAY_MILLIS : RETRY_DELAY_MILLIS);
     }
 
-    void waitAMoment() {
-        waitAMoment(PAUSE_MILLIS);
+    void backOff() {
+        backOff(RETRY_DELAY_MILLIS);
     }
 
-    private void waitAMoment(long millis) {
+    private void backOff(long millis) {
         synchronized (worker) {
-            if (!waits) {
-                var unused = timer.schedule(this::goOn, millis, TimeUnit.MILLISECONDS);
-                waits = true;
+            if (!backingOff) {
+                var unused = timer.schedule(this::endBackoff, millis, TimeUnit.MILLISECONDS);
+                backingOff = true;
             }
         }
     }
 
-    private void goOn() {
+    private void endBackoff() {
         synchronized (worker) {
-            waits = false;
+            backingOff = false;
         }
-        ask();
+        requestMessages();
     }
 
-    void pause(boolean now) {
+    void pause(boolean pause) {
         synchronized (worker) {
-            paused = now;
+            paused = pause;
         }
-        if (now) {
-            recall();
+        if (pause) {
+            cancelPending();
         } else {
-            ask();
+            requestMessages();
         }
     }
 
@@ -236,18 +237,18 @@ final class Intake<T> {
         }
     }
 
-    void resize(int most) {
-        WorkerOptions checked = WorkerOptions.of(most);
+    void resize(int limit) {
+        WorkerOptions checked = WorkerOptions.of(limit);
         boolean fewer;
         synchronized (worker) {
-            fewer = most < concurrency;
+            fewer = limit < concurrency;
             concurrency = checked.concurrency();
-            threads.resize(most);
+            threads.resize(limit);
         }
         if (fewer) {
-            recall();
+            cancelPending();
         }
-        ask();
+        requestMessages();
     }
 
     int concurrency() {
@@ -257,27 +258,27 @@ final class Intake<T> {
     }
 
     /** Releases all messages whose handler has not started, including those in flight. */
-    void recall() {
-        List<Ask> asking;
+    void cancelPending() {
+        List<LeaseRequest> request;
         synchronized (worker) {
-            asking = List.copyOf(asked);
-            asking.forEach(each -> each.recalled = true);
+            request = List.copyOf(inFlight);
+            request.forEach(each -> each.cancelled = true);
         }
-        asking.forEach(each -> each.answer.cancel(false)); // returns their messages, unless they have just arrived
-        worker.releaseUnbegun();
+        request.forEach(each -> each.response.cancel(false)); // returns their messages, unless they have just arrived
+        worker.releasePending();
     }
 
     /** Removes a run that is being released. */
-    void forget(HandlerRun<T> run) {
+    void remove(HandlerRun<T> run) {
         synchronized (worker) {
-            arrived.remove(run);
+            pending.remove(run);
         }
     }
 
     /** Returns whether no request is in flight. */
-    boolean isQuiet() {
+    boolean isIdle() {
         synchronized (worker) {
-            return asked.isEmpty();
+            return inFlight.isEmpty();
         }
     }
 }

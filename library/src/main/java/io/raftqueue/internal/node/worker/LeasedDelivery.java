@@ -19,7 +19,7 @@ public interface LeasedDelivery<T> extends Delivery<T> {
      *
      * @param done completes with the stale deliveries; fails if none was settled or the outcome is unknown
      */
-    record Attempt<T>(Settlement how, CompletableFuture<List<LeasedDelivery<T>>> done) {}
+    record Attempt<T>(Settlement settlement, CompletableFuture<List<LeasedDelivery<T>>> done) {}
 
     /** The size of its payload in bytes. */
     int size();
@@ -41,7 +41,7 @@ public interface LeasedDelivery<T> extends Delivery<T> {
     Attempt<T> lastAttempt();
 
     /** Whether its message becomes a dead letter if this delivery fails. */
-    default boolean isLast(QueueSettings settings) {
+    default boolean isLastAttempt(QueueSettings settings) {
         return settings.maxDeliveries() > 0 && deliveryCount() >= settings.maxDeliveries();
     }
 }

@@ -15,15 +15,15 @@ import java.util.Objects;
  * @param fillNanos how long to wait for more messages after the first
  * @param <T> the payload type
  */
-public record Work<T>(int most, long fillNanos, BatchHandler<T> handler) {
+public record Work<T>(int maxBatchSize, long fillNanos, BatchHandler<T> handler) {
     public static <T> Work<T> oneByOne(Handler<T> handler) {
         return new Work<>(1, 0, deliveries -> handler.handle(deliveries.all().get(0)));
     }
 
     public static <T> Work<T> batches(int max, Duration fill, Duration maxRun, BatchHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
-        if (max < 1 || max > DeliveryCommand.MOST) {
-            throw new IllegalArgumentException("max is " + max + ": it must be 1 to " + DeliveryCommand.MOST);
+        if (max < 1 || max > DeliveryCommand.MAX_DELIVERIES) {
+            throw new IllegalArgumentException("max is " + max + ": it must be 1 to " + DeliveryCommand.MAX_DELIVERIES);
         }
         if (fill.isNegative() || fill.compareTo(maxRun) >= 0) {
             throw new IllegalArgumentException("fill is " + TimeText.of(fill)

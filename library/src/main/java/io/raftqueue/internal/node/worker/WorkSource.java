@@ -27,13 +27,13 @@ public interface WorkSource<T> {
      *
      * @param completionExecutor completes the future
      */
-    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor answers);
+    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor completionExecutor);
 
     /** Wraps deliveries for a handler that gets them in one call. */
-    Deliveries<T> together(List<LeasedDelivery<T>> deliveries);
+    Deliveries<T> asBatch(List<LeasedDelivery<T>> deliveries);
 
     /** Settles deliveries with the same {@link LeasedDelivery#queueUid} in one step. Completes with the stale ones. */
-    CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement how);
+    CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement settlement);
 
     /** Extends leases. A failure is only logged: the worker's next check tries again. */
     void extend(List<LeasedDelivery<T>> deliveries, long leaseNanos);

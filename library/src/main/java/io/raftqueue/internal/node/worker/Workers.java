@@ -57,12 +57,12 @@ public final class Workers {
         var worker = new HandlingWorker<>(source, this, options, work);
         owners.put(worker, owner);
         // Check only now, because closing sets its flag first and then looks for workers.
-        Supplier<RuntimeException> refusal = closing.get();
-        if (refusal != null) {
+        Supplier<RuntimeException> rejection = closing.get();
+        if (rejection != null) {
             worker.close();
-            throw refusal.get();
+            throw rejection.get();
         }
-        worker.ask();
+        worker.requestMessages();
         return worker;
     }
 
@@ -86,10 +86,10 @@ public final class Workers {
         closeIf(owner -> true);
     }
 
-    private void closeIf(Predicate<Lifecycle> which) {
+    private void closeIf(Predicate<Lifecycle> filter) {
         List<HandlingWorker<?>> closing = new ArrayList<>();
         owners.forEach((worker, owner) -> {
-            if (which.test(owner)) {
+            if (filter.test(owner)) {
                 worker.stop();
                 closing.add(worker);
             }

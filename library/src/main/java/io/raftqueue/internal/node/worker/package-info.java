@@ -12,7 +12,7 @@
  * <ul>
  *   <li>A handler may close its worker, its queue or its node: {@code WorkerTest}.
  *   <li>Despite failures in the surrounding code, a handler's messages are settled according to its outcome, and its
- *       slot is freed: {@code WorkerInTroubleTest}, {@code WorkerBatchesTest}.
+ *       slot is freed: {@code WorkerFailureTest}, {@code WorkerBatchesTest}.
  * </ul>
  */
 @NullMarked

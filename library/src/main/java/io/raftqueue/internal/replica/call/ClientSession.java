@@ -6,7 +6,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -43,14 +43,14 @@ public final class ClientSession {
     static final int MAX_BATCH_COMMANDS = 2_048;
     private static final int MAX_COMMAND_BYTES = CommandCodec.MAX_BATCH_BYTES - CommandCodec.MAX_BATCH_OVERHEAD;
     /** One batch is resent after this time without a response, with exponential backoff. */
-    private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+    private static final long RESEND_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     /** Added for each byte in flight, because a busy network may carry only 10 MB a second. */
-    private static final long NANOS_A_BYTE = 100;
+    private static final long NANOS_PER_BYTE = 100;
 
-    private static final int MOST_DOUBLINGS = 5;
+    private static final int MAX_BACKOFF_DOUBLINGS = 5;
 
-    private static final int LIFE_BITS = 16;
+    private static final int NONCE_BITS = 16;
     /** Completing a few callers costs less than handing them to another thread. */
     private static final int COMPLETE_INLINE = 2;
 
@@ -58,7 +58,7 @@ public final class ClientSession {
     public static final class Submission extends OpenCall<Result> {
         private static final long serialVersionUID = 1L;
         /** The heap overhead of a message: its wrapper objects, and later its id in the result. */
-        private static final long BYTES_EACH = 100;
+        private static final long MESSAGE_OVERHEAD_BYTES = 100;
 
         /** Cleared once it is encoded in a batch, because the objects may be many times larger than the bytes. */
         private transient @Nullable Command command;
@@ -86,7 +86,7 @@ public final class ClientSession {
             this(command, 0, caller, late, deadline, since);
         }
 
-        /** @param growth see {@link HeapRoom#growth} */
+        /** @param growth see {@link HeapCapacity#growth} */
         public Submission(
                 Command command,
                 long growth,
@@ -111,7 +111,7 @@ public final class ClientSession {
                     caller,
                     late,
                     size,
-                    command.needsDiskSpace() ? size + growth + BYTES_EACH * command.bodies() : 0,
+                    command.needsDiskSpace() ? size + growth + MESSAGE_OVERHEAD_BYTES * command.bodies() : 0,
                     true,
                     deadline,
                     since);
@@ -122,10 +122,10 @@ public final class ClientSession {
         }
 
         @Override
-        RuntimeException timedOutInQueue(long now, String situation) {
+        RuntimeException timedOutInQueue(long now, String nodeState) {
             return gate == null || gate.isSupported(this)
-                    ? super.timedOutInQueue(now, situation)
-                    : VersionGate.refusal(this, situation);
+                    ? super.timedOutInQueue(now, nodeState)
+                    : VersionGate.rejection(this, nodeState);
         }
 
         private Command takeCommand() {
@@ -157,33 +157,33 @@ public final class ClientSession {
     }
 
     private final SessionHost host;
-    private final HeapRoom heap;
+    private final HeapCapacity heap;
     private final Executor completions;
     private final UUID self;
     private final VersionGate gate;
     private final ArrayDeque<Submission> waiting = new ArrayDeque<>();
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
-    private final Gathering gathering = new Gathering();
+    private final BatchLinger linger = new BatchLinger();
     /** The time of the last response or resend. */
-    private long quietSince;
+    private long lastActivityAt;
 
-    private int quietTimes;
-    private boolean answered;
+    private int resendCount;
+    private boolean responded;
     /** When the last completed batch was sent; 0 once {@link #responseNanos} reflects it. */
-    private long answeredSentAt;
+    private long lastCompletedSentAt;
 
-    private long answerTakes;
+    private long responseNanos;
 
     /** The serial that a leader last reported as missing, and when. */
-    private long missed;
+    private long missingSerial;
 
-    private long missedAt;
+    private long missingSince;
     private long epoch;
     private long nextSerial = 1;
 
     /** @param completions completes the futures of a large batch, off the Raft thread */
     public ClientSession(
-            SessionHost host, UUID self, long epoch, FormatLevels levels, HeapRoom heap, Executor completions) {
+            SessionHost host, UUID self, long epoch, FormatLevels levels, HeapCapacity heap, Executor completions) {
         this.host = host;
         this.self = self;
         this.epoch = epoch;
@@ -193,13 +193,13 @@ public final class ClientSession {
     }
 
     /** See {@link SessionHost#canForward}. */
-    public boolean open() {
+    public boolean canSend() {
         return host.canForward();
     }
 
     public void add(Submission call) {
         if (call.size > MAX_COMMAND_BYTES) {
-            call.refuse(new MessageTooLargeException("not applied: the request has " + call.size
+            call.reject(new MessageTooLargeException("not applied: the request has " + call.size
                     + " bytes at least, more than the " + MAX_COMMAND_BYTES
                     + " that fit in one log entry: send it in parts"));
             return;
@@ -209,21 +209,21 @@ public final class ClientSession {
         waiting.add(call); // even if it has already failed: then it never starts
     }
 
-    /** Packs waiting commands into batches and sends them, as far as the window and {@link #gatherNanos} allow. */
+    /** Packs waiting commands into batches and sends them, as far as the window and {@link #lingerNanos} allow. */
     public void pump(long now) {
-        while (gatherNanos(now) == 0) {
+        while (lingerNanos(now) == 0) {
             Batch batch = pack(now);
             if (batch == null) {
                 return;
             }
             if (inFlight.isEmpty()) {
-                quietSince = now;
-                quietTimes = 0;
+                lastActivityAt = now;
+                resendCount = 0;
             }
             batch.sentAt = now;
-            gathering.sent(now);
+            linger.onSent(now);
             inFlight.add(batch);
-            heap.underWay().add(batch.heap);
+            heap.inFlight().add(batch.heap);
             host.forward(batch.message);
         }
     }
@@ -232,20 +232,20 @@ public final class ClientSession {
      * Returns how long to wait for more commands before the next batch: 0 to send it now, {@code Long.MAX_VALUE} if
      * nothing can be sent yet.
      */
-    public long gatherNanos(long now) {
-        if (waiting.isEmpty() || inFlight.size() == WINDOW || !open() || isHeld(waiting.element())) {
+    public long lingerNanos(long now) {
+        if (waiting.isEmpty() || inFlight.size() == WINDOW || !canSend() || isHeld(waiting.element())) {
             return Long.MAX_VALUE;
         }
-        return gathering.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
+        return linger.nanos(waiting.size(), inFlight.size(), commandsInFlight(), now);
     }
 
     private boolean isHeld(Submission head) {
-        return gate.decide(head) == Decision.WAIT && !head.isOver();
+        return gate.decide(head) == Decision.WAIT && !head.isDone();
     }
 
     /** Returns the time within which another batch is expected, or 0 if none is. */
     public long busyNanos(long now) {
-        return gathering.busyNanos(now);
+        return linger.busyNanos(now);
     }
 
     private int commandsInFlight() {
@@ -257,14 +257,14 @@ public final class ClientSession {
     }
 
     private @Nullable Batch pack(long now) {
-        if (answeredSentAt != 0) {
-            answerTakes = now - answeredSentAt;
-            answeredSentAt = 0;
+        if (lastCompletedSentAt != 0) {
+            responseNanos = now - lastCompletedSentAt;
+            lastCompletedSentAt = 0;
         }
         boolean full = inFlight.size() == WINDOW - 1;
         List<Submission> packed = new ArrayList<>();
         int bytes = 0;
-        String situation = null; // computed once, because many calls may be rejected here
+        String nodeState = null; // computed once, because many calls may be rejected here
         while (!waiting.isEmpty() && packed.size() < MAX_BATCH_COMMANDS) {
             Submission call = waiting.element();
             if (isHeld(call) || (!packed.isEmpty() && bytes + call.size > MAX_BATCH_BYTES)) {
@@ -273,12 +273,12 @@ public final class ClientSession {
             waiting.remove();
 
             if (!gate.isSupported(call)) {
-                situation = situation == null ? host.situation() : situation;
-                call.refuse(VersionGate.refusal(call, situation));
-            } else if (full && call.deadline - now < answerTakes + answerTakes / 2) { // allow for slower responses
+                nodeState = nodeState == null ? host.describeNode() : nodeState;
+                call.reject(VersionGate.rejection(call, nodeState));
+            } else if (full && call.deadline - now < responseNanos + responseNanos / 2) { // allow for slower responses
                 // Shed load: it would miss its deadline, and delay the calls behind it until all of them miss theirs.
-                situation = situation == null ? host.situation() : situation;
-                call.refuse(tooLate(call, now, situation));
+                nodeState = nodeState == null ? host.describeNode() : nodeState;
+                call.reject(deadlineTooClose(call, now, nodeState));
             } else if (call.begin()) {
                 packed.add(call);
                 bytes += call.size;
@@ -286,17 +286,17 @@ public final class ClientSession {
         }
         return packed.isEmpty()
                 ? null
-                : numbered(packed.stream().map(Submission::takeCommand).toList(), packed);
+                : newBatch(packed.stream().map(Submission::takeCommand).toList(), packed);
     }
 
-    private OverloadedException tooLate(OpenCall<?> call, long now, String situation) {
+    private OverloadedException deadlineTooClose(OpenCall<?> call, long now, String nodeState) {
         return new OverloadedException("not applied: it waited for " + call.elapsed(now) + ", and responses take "
-                + TimeText.about(TimeUnit.NANOSECONDS.toMillis(answerTakes))
+                + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(responseNanos))
                 + " now, too long for the time it has left; retry later ("
-                + situation + ")");
+                + nodeState + ")");
     }
 
-    private Batch numbered(List<Command> commands, List<Submission> packed) {
+    private Batch newBatch(List<Command> commands, List<Submission> packed) {
         long serial = nextSerial++;
         // A renumbered batch may have a higher level: it passed the gate before an older member joined.
         int level = Math.max(host.formatLevel(), CommandCodec.level(commands));
@@ -306,11 +306,11 @@ public final class ClientSession {
 
     /** Resends the in-flight batches in order, because a change of leader or term may have lost them. */
     public void leaderChanged(long now) {
-        missed = 0;
-        if (open()) {
-            quietSince = now;
-            answeredSentAt = 0; // the previous leader's latency does not predict this one's
-            answerTakes = 0;
+        missingSerial = 0;
+        if (canSend()) {
+            lastActivityAt = now;
+            lastCompletedSentAt = 0; // the previous leader's latency does not predict this one's
+            responseNanos = 0;
             inFlight.forEach(batch -> {
                 batch.sentAt = now;
                 host.forward(batch.message);
@@ -322,21 +322,21 @@ public final class ClientSession {
      * Resends only the newest batch after a timeout: on a congested network the others are still in transit, and
      * resending them would add to the load. A leader that lacks an earlier batch reports its serial.
      */
-    private void askAfterQuiet(long now) {
+    private void resendOnTimeout(long now) {
         Batch newest = inFlight.peekLast();
-        if (answered || newest == null) {
-            answered = false;
-            quietSince = now;
-            quietTimes = 0;
+        if (responded || newest == null) {
+            responded = false;
+            lastActivityAt = now;
+            resendCount = 0;
             return;
         }
         long bytes = 0;
         for (Batch batch : inFlight) {
             bytes += batch.message.batch().length;
         }
-        if (now - quietSince >= (QUIET_NANOS + bytes * NANOS_A_BYTE) << quietTimes && open()) {
-            quietSince = now;
-            quietTimes = Math.min(quietTimes + 1, MOST_DOUBLINGS);
+        if (now - lastActivityAt >= (RESEND_TIMEOUT_NANOS + bytes * NANOS_PER_BYTE) << resendCount && canSend()) {
+            lastActivityAt = now;
+            resendCount = Math.min(resendCount + 1, MAX_BACKOFF_DOUBLINGS);
             host.forward(newest.message);
         }
     }
@@ -349,23 +349,23 @@ public final class ClientSession {
      * Returns the epoch for one run of a member: {@code start} orders it after earlier runs, and {@code nonce} is
      * random.
      */
-    public static long epochOf(long start, int life) {
-        return (start << LIFE_BITS) | life(life);
+    public static long epochOf(long start, int nonce) {
+        return (start << NONCE_BITS) | nonce(nonce);
     }
 
     /** Returns the random number that all epochs of one run share. */
-    public static int life(long epoch) {
-        return (int) epoch & ((1 << LIFE_BITS) - 1);
+    public static int nonce(long epoch) {
+        return (int) epoch & ((1 << NONCE_BITS) - 1);
     }
 
     private long newerThan(long ended) {
-        return epochOf((ended >>> LIFE_BITS) + 1, life(epoch));
+        return epochOf((ended >>> NONCE_BITS) + 1, nonce(epoch));
     }
 
     /** Called when a leader has rejected a batch of this member. */
-    public void refused(ForwardRefused refusal, long now) {
-        if (refusal.epoch() == epoch && refusal.expectedSerial() > 0) {
-            resendFrom(refusal.expectedSerial(), now);
+    public void onRejected(ForwardRejected rejection, long now) {
+        if (rejection.epoch() == epoch && rejection.expectedSerial() > 0) {
+            resendFrom(rejection.expectedSerial(), now);
         }
     }
 
@@ -381,12 +381,12 @@ public final class ClientSession {
         }
         if (host.lastApplied(epoch) + 1 < oldest.serial) {
             renew(epoch, now);
-        } else if (expectedSerial >= oldest.serial && open()) {
-            if (expectedSerial == missed && now - missedAt < QUIET_NANOS) {
+        } else if (expectedSerial >= oldest.serial && canSend()) {
+            if (expectedSerial == missingSerial && now - missingSince < RESEND_TIMEOUT_NANOS) {
                 return; // each batch after the missing one causes its own rejection
             }
-            missed = expectedSerial;
-            missedAt = now;
+            missingSerial = expectedSerial;
+            missingSince = now;
             inFlight.stream()
                     .filter(batch -> batch.serial >= expectedSerial)
                     .forEach(batch -> host.forward(batch.message));
@@ -394,13 +394,13 @@ public final class ClientSession {
     }
 
     /** Called when the local state has rejected a batch of this session because it knows a newer epoch. */
-    public void fenced(long byEpoch, long now) {
+    public void onFenced(long byEpoch, long now) {
         renew(Math.max(epoch, byEpoch), now);
     }
 
     /** Called when an installed snapshot shows that the session ended, but not which of its batches were applied. */
-    public void endedUnseen(long byEpoch) {
-        loseAll("this member's session ended meanwhile");
+    public void onEndedInSnapshot(long byEpoch) {
+        failInFlightAsUnknown("this member's session ended meanwhile");
         epoch = newerThan(byEpoch);
         nextSerial = 1;
     }
@@ -415,7 +415,7 @@ public final class ClientSession {
         List<Batch> old = List.copyOf(inFlight);
         inFlight.clear();
         old.forEach(b ->
-                inFlight.add(numbered(CommandCodec.decode(b.message.batch()).commands(), b.submissions)));
+                inFlight.add(newBatch(CommandCodec.decode(b.message.batch()).commands(), b.submissions)));
         leaderChanged(now);
     }
 
@@ -424,22 +424,22 @@ public final class ClientSession {
      *
      * @param results null if they were not retained
      */
-    public void applied(long serial, @Nullable List<Result> results) {
-        answered = true;
+    public void onApplied(long serial, @Nullable List<Result> results) {
+        responded = true;
         if (!inFlight.isEmpty()) {
-            gathering.answered(pending(), inFlight.element().sentAt, host.now());
+            linger.onResponse(pending(), inFlight.element().sentAt, host.now());
         }
         while (!inFlight.isEmpty() && inFlight.element().serial <= serial) {
             Batch batch = inFlight.remove();
-            heap.applied(batch.heap);
+            heap.onApplied(batch.heap);
             if (batch.serial < serial || results == null) {
                 // Happens only after installing a snapshot that no longer has the results of this batch.
-                lost(batch.submissions, "its result was not retained");
+                failAsUnknown(batch.submissions, "its result was not retained");
             } else {
-                answeredSentAt = batch.sentAt;
-                host.committed(batch.submissions.get(0).since);
-                Executor where = results.size() <= COMPLETE_INLINE ? Runnable::run : completions;
-                where.execute(() -> complete(batch.submissions, results));
+                lastCompletedSentAt = batch.sentAt;
+                host.recordCommit(batch.submissions.get(0).since);
+                Executor executor = results.size() <= COMPLETE_INLINE ? Runnable::run : completions;
+                executor.execute(() -> complete(batch.submissions, results));
             }
         }
     }
@@ -455,14 +455,14 @@ public final class ClientSession {
      *
      * @param results null if they were not retained
      */
-    public void appliedUnseen(long serial, @Nullable List<Result> results, Predicate<MessageRange> readable) {
+    public void onAppliedInSnapshot(long serial, @Nullable List<Result> results, Predicate<MessageRange> readable) {
         Batch batch = inFlight.peek();
         if (batch == null || batch.serial != serial || results == null) {
-            applied(serial, results);
+            onApplied(serial, results);
             return;
         }
         inFlight.remove();
-        heap.applied(batch.heap);
+        heap.onApplied(batch.heap);
         List<Submission> unread = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             Submission s = batch.submissions.get(i);
@@ -472,17 +472,17 @@ public final class ClientSession {
                 complete(List.of(s), List.of(results.get(i)));
             }
         }
-        lost(unread, "not all of what it removed is in the snapshot that this member was sent");
+        failAsUnknown(unread, "not all of what it removed is in the snapshot that this member was sent");
     }
 
     private static void complete(List<Submission> submissions, List<Result> results) {
         for (int i = 0; i < submissions.size(); i++) {
             Submission s = submissions.get(i);
             Result result = results.get(i);
-            RuntimeException refusal =
-                    result instanceof Result.Refused refused ? NoRoom.refusal(s.stores, refused) : null;
-            if (refusal != null) {
-                s.fail(refusal);
+            RuntimeException rejection =
+                    result instanceof Result.Refused refused ? DiskCapacityFallback.rejection(s.stores, refused) : null;
+            if (rejection != null) {
+                s.fail(rejection);
             } else if (!s.caller.complete(result)) {
                 s.completeLate(result);
             }
@@ -495,34 +495,34 @@ public final class ClientSession {
     }
 
     public void tick(long now) {
-        waiting.removeIf(Submission::discardIfOver);
-        if (open()) {
+        waiting.removeIf(Submission::discardIfDone);
+        if (canSend()) {
             gate.tick(waiting, now);
         }
-        askAfterQuiet(now);
+        resendOnTimeout(now);
     }
 
     /** Fails these calls with an unknown outcome, because their results will never arrive. */
-    private void lost(List<Submission> submissions, String why) {
+    private void failAsUnknown(List<Submission> submissions, String reason) {
         if (submissions.isEmpty()) {
             return;
         }
-        String text = "outcome unknown: it was submitted, but " + why + "; it may have been applied, or may still be ("
-                + host.situation() + ")";
+        String text = "outcome unknown: it was submitted, but " + reason
+                + "; it may have been applied, or may still be (" + host.describeNode() + ")";
         for (Submission s : submissions) {
             s.caller.completeExceptionally(new OutcomeUnknownException(text));
             s.completeLate(null);
         }
     }
 
-    private void loseAll(String why) {
-        endInFlight().forEach(b -> lost(b.submissions, why));
+    private void failInFlightAsUnknown(String reason) {
+        drainInFlight().forEach(b -> failAsUnknown(b.submissions, reason));
     }
 
-    private List<Batch> endInFlight() {
+    private List<Batch> drainInFlight() {
         List<Batch> ended = List.copyOf(inFlight);
         inFlight.clear();
-        ended.forEach(batch -> heap.applied(batch.heap));
+        ended.forEach(batch -> heap.onApplied(batch.heap));
         return ended;
     }
 
@@ -530,23 +530,23 @@ public final class ClientSession {
      * This member's removal ended the session. The batches in flight were not applied and never will be, so their
      * callers may retry on another member.
      */
-    public void removed(long byEpoch, Supplier<? extends RuntimeException> notApplied) {
-        List<Batch> ended = endInFlight();
+    public void onRemoved(long byEpoch, Supplier<? extends RuntimeException> notApplied) {
+        List<Batch> ended = drainInFlight();
         epoch = newerThan(Math.max(epoch, byEpoch));
         nextSerial = 1;
         ended.forEach(b -> b.submissions.forEach(s -> s.fail(notApplied.get())));
     }
 
     /** Fails the unsent commands, because this member was removed or the node is closing. */
-    public void endWaiting(Supplier<? extends RuntimeException> notApplied) {
-        waiting.forEach(s -> s.refuse(notApplied.get()));
+    public void failWaiting(Supplier<? extends RuntimeException> notApplied) {
+        waiting.forEach(s -> s.reject(notApplied.get()));
         waiting.clear();
     }
 
     /** Fails all calls: unsent commands with {@code notApplied}, the others with an unknown outcome. */
-    public void close(Supplier<? extends RuntimeException> notApplied, String why) {
-        endWaiting(notApplied);
-        loseAll(why);
+    public void close(Supplier<? extends RuntimeException> notApplied, String reason) {
+        failWaiting(notApplied);
+        failInFlightAsUnknown(reason);
     }
 
     public boolean idle() {

@@ -15,22 +15,22 @@ import java.util.function.Supplier;
  * to the leader. Owned by the Raft thread.
  */
 public final class LinearizableReads {
-    private static final int MAX_QUESTIONS = 4;
+    private static final int MAX_REQUESTS = 4;
 
-    private static final class Question {
+    private static final class IndexRequest {
         final List<OpenCall<Void>> reads;
         long index = -1;
 
-        Question(List<OpenCall<Void>> reads) {
+        IndexRequest(List<OpenCall<Void>> reads) {
             this.reads = reads;
         }
     }
 
-    private final LongConsumer ask;
+    private final LongConsumer requestIndex;
     private final LongConsumer cancel;
     private final BooleanSupplier held;
     private final Executor completions;
-    private final Map<Long, Question> questions = new LinkedHashMap<>();
+    private final Map<Long, IndexRequest> requests = new LinkedHashMap<>();
     private List<OpenCall<Void>> waiting = new ArrayList<>();
     private long nextId = 1;
 
@@ -40,9 +40,10 @@ public final class LinearizableReads {
      * @param cancel cancels a request that is no longer needed
      * @param held whether reads must currently be held back
      */
-    public LinearizableReads(LongConsumer ask, LongConsumer cancel, BooleanSupplier held, Executor completions) {
+    public LinearizableReads(
+            LongConsumer requestIndex, LongConsumer cancel, BooleanSupplier held, Executor completions) {
 
-        this.ask = ask;
+        this.requestIndex = requestIndex;
         this.cancel = cancel;
         this.held = held;
         this.completions = completions;
@@ -54,40 +55,40 @@ public final class LinearizableReads {
     }
 
     public void pump() {
-        if (waiting.isEmpty() || questions.size() >= MAX_QUESTIONS) {
+        if (waiting.isEmpty() || requests.size() >= MAX_REQUESTS) {
             return;
         }
         waiting.forEach(OpenCall::begin);
-        Question question = new Question(waiting);
+        IndexRequest request = new IndexRequest(waiting);
         waiting = new ArrayList<>();
         long id = nextId++;
-        questions.put(id, question);
-        ask.accept(id);
+        requests.put(id, request);
+        requestIndex.accept(id);
     }
 
     /** Repeats the pending requests after a restart of the consensus module. */
-    public void askAgain() {
-        questions.forEach((id, question) -> {
-            if (question.index < 0) {
-                ask.accept(id);
+    public void retryPending() {
+        requests.forEach((id, request) -> {
+            if (request.index < 0) {
+                requestIndex.accept(id);
             }
         });
     }
 
     /** Records the leader's response: the reads now wait until {@code index} is applied. */
-    public void answered(long readId, long index, long applied) {
-        Question question = questions.get(readId);
-        if (question != null && question.index < 0) {
-            question.index = index;
-            applied(applied);
+    public void onReadIndex(long readId, long index, long applied) {
+        IndexRequest request = requests.get(readId);
+        if (request != null && request.index < 0) {
+            request.index = index;
+            onApplied(applied);
         }
     }
 
-    public void applied(long applied) {
-        if (questions.isEmpty() || held.getAsBoolean()) {
+    public void onApplied(long applied) {
+        if (requests.isEmpty() || held.getAsBoolean()) {
             return;
         }
-        questions.values().removeIf(q -> {
+        requests.values().removeIf(q -> {
             if (q.index < 0 || q.index > applied) {
                 return false;
             }
@@ -98,10 +99,10 @@ public final class LinearizableReads {
 
     /** Forgets reads whose callers no longer wait. */
     public void tick() {
-        waiting.removeIf(OpenCall::discardIfOver);
-        questions.entrySet().removeIf(entry -> {
+        waiting.removeIf(OpenCall::discardIfDone);
+        requests.entrySet().removeIf(entry -> {
             List<OpenCall<Void>> reads = entry.getValue().reads;
-            reads.removeIf(OpenCall::isOver);
+            reads.removeIf(OpenCall::isDone);
             if (reads.isEmpty() && entry.getValue().index < 0) {
                 cancel.accept(entry.getKey());
             }
@@ -110,17 +111,17 @@ public final class LinearizableReads {
     }
 
     /** Fails the reads that wait for entries after {@code lastIndex}, for which the log has no space. */
-    public void refuseBehind(long lastIndex, Supplier<? extends RuntimeException> cause) {
-        questions.values().stream()
+    public void failBeyond(long lastIndex, Supplier<? extends RuntimeException> cause) {
+        requests.values().stream()
                 .filter(q -> q.index > lastIndex)
                 .forEach(q -> q.reads.forEach(call -> call.fail(cause.get())));
     }
 
     /** Fails all reads: the node closes or was removed. */
     public void close(Supplier<? extends RuntimeException> cause) {
-        waiting.forEach(call -> call.refuse(cause.get()));
+        waiting.forEach(call -> call.reject(cause.get()));
         waiting.clear();
-        questions.values().forEach(q -> q.reads.forEach(call -> call.fail(cause.get())));
-        questions.clear();
+        requests.values().forEach(q -> q.reads.forEach(call -> call.fail(cause.get())));
+        requests.clear();
     }
 }

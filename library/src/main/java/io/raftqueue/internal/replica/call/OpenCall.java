@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
 public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     public enum Stage {
         /** The Raft thread has not seen it yet. */
-        HANDED_IN,
+        SUBMITTED,
         /** Queued on the Raft thread until it can start. */
         WAITING,
         /** Started, and may be applied. */
-        UNDER_WAY,
+        IN_FLIGHT,
         /** Failed or cancelled before it started. */
-        OVER
+        ABORTED
     }
 
     private static final long serialVersionUID = 1L;
@@ -41,7 +41,7 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     /** The heap bytes that it uses while queued; 0 if negligible. */
     final long heap;
 
-    final boolean changes;
+    final boolean mutates;
     public final long since;
     public final long deadline;
 
@@ -54,10 +54,10 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
             CompletableFuture<T> caller,
             Consumer<@Nullable T> late,
             int size,
-            boolean changes,
+            boolean mutates,
             long deadline,
             long since) {
-        this(caller, late, size, 0, changes, deadline, since);
+        this(caller, late, size, 0, mutates, deadline, since);
     }
 
     /**
@@ -70,15 +70,15 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
             Consumer<@Nullable T> late,
             int size,
             long heap,
-            boolean changes,
+            boolean mutates,
             long deadline,
             long since) {
-        super(Stage.HANDED_IN);
+        super(Stage.SUBMITTED);
         this.caller = caller;
         this.late = late;
         this.size = size;
         this.heap = heap;
-        this.changes = changes;
+        this.mutates = mutates;
         this.deadline = deadline;
         this.since = since;
     }
@@ -98,12 +98,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
 
     /** Marks the call as queued. Returns false if it has already failed. */
     public boolean enqueue() {
-        return compareAndSet(Stage.HANDED_IN, Stage.WAITING);
+        return compareAndSet(Stage.SUBMITTED, Stage.WAITING);
     }
 
     /** Requeues a call that started but was certainly not applied. Returns false if it is no longer in flight. */
     public boolean requeue() {
-        if (!compareAndSet(Stage.UNDER_WAY, Stage.WAITING)) {
+        if (!compareAndSet(Stage.IN_FLIGHT, Stage.WAITING)) {
             return false;
         }
         if (owner != null) {
@@ -114,29 +114,29 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     }
 
     /** Fails a call that leaves its queue without having started. */
-    public void refuse(RuntimeException why) {
+    public void reject(RuntimeException cause) {
         releaseShare();
         enqueue();
-        end(Stage.WAITING, why);
+        abort(Stage.WAITING, cause);
     }
 
     /** Returns whether this queued call is already done. If so, the caller must remove it from its queue. */
-    public boolean discardIfOver() {
-        return isOver() && !begin();
+    public boolean discardIfDone() {
+        return isDone() && !begin();
     }
 
     /** Fails the call if it is still in stage {@code from}. */
-    boolean end(Stage from, RuntimeException why) {
-        if (!compareAndSet(from, Stage.OVER)) {
+    boolean abort(Stage from, RuntimeException cause) {
+        if (!compareAndSet(from, Stage.ABORTED)) {
             return false;
         }
-        fail(why);
+        fail(cause);
         return true;
     }
 
     /** Fails a call that was not applied and never will be. */
-    public void fail(RuntimeException why) {
-        if (!caller.completeExceptionally(why)) {
+    public void fail(RuntimeException cause) {
+        if (!caller.completeExceptionally(cause)) {
             completeLate(null);
         }
     }
@@ -159,17 +159,17 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         enqueue();
         if (!caller.isDone()) {
             // From here on a timeout reports an unknown outcome, so the call must be sent.
-            return compareAndSet(Stage.WAITING, Stage.UNDER_WAY);
+            return compareAndSet(Stage.WAITING, Stage.IN_FLIGHT);
         }
-        if (compareAndSet(Stage.WAITING, Stage.OVER)) {
+        if (compareAndSet(Stage.WAITING, Stage.ABORTED)) {
             completeLate(null);
         }
         return false;
     }
 
     /** Whether the call has completed, failed or been cancelled. */
-    public boolean isOver() {
-        return caller.isDone() || get() == Stage.OVER;
+    public boolean isDone() {
+        return caller.isDone() || get() == Stage.ABORTED;
     }
 
     /** Creates a read-only call. */
@@ -178,12 +178,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
     }
 
     /** The exception for a call whose deadline passed while it was queued. */
-    RuntimeException timedOutInQueue(long now, String situation) {
+    RuntimeException timedOutInQueue(long now, String nodeState) {
         return new NoLeaderException(
-                "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + situation + ")");
+                "not applied: no leader took it within " + elapsed(now) + "; retry is safe (" + nodeState + ")");
     }
 
     String elapsed(long now) {
-        return TimeText.about(TimeUnit.NANOSECONDS.toMillis(now - since));
+        return TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(now - since));
     }
 }

@@ -42,8 +42,8 @@ public final class OpenCalls {
      * Admits the call and counts it until it leaves its queue. Fails it and returns false if too much is queued or the
      * heap has no capacity for it.
      */
-    public boolean enter(OpenCall<?> call) {
-        if (call.heap > 0 && !heap.take(call.heap)) {
+    public boolean admit(OpenCall<?> call) {
+        if (call.heap > 0 && !heap.tryReserve(call.heap)) {
             call.caller.completeExceptionally(new OverloadedException(
                     "not stored: requests in flight and messages that wait take three quarters of the "
                             + "heap of node " + node
@@ -84,7 +84,7 @@ public final class OpenCalls {
         open.removeIf(call -> call.caller.isDone() || (now - call.deadline >= 0 && overdue.add(call)));
         if (!overdue.isEmpty()) {
             String text = state.get();
-            overdue.forEach(call -> end(call, now, text));
+            overdue.forEach(call -> timeOut(call, now, text));
         }
     }
 
@@ -95,33 +95,33 @@ public final class OpenCalls {
                 continue;
             }
             // The Raft thread may still be running, and must not start a call that failed as "not applied".
-            RuntimeException why = notApplied.get();
-            if (call.end(Stage.HANDED_IN, why) || call.end(Stage.WAITING, why)) {
+            RuntimeException cause = notApplied.get();
+            if (call.abort(Stage.SUBMITTED, cause) || call.abort(Stage.WAITING, cause)) {
                 continue;
             }
             call.caller.completeExceptionally(
-                    call.changes && call.get() == Stage.UNDER_WAY
+                    call.mutates && call.get() == Stage.IN_FLIGHT
                             ? new OutcomeUnknownException("outcome unknown: " + node
                                     + " stopped before it was confirmed; it may have been applied, or may "
                                     + "still be")
-                            : why);
+                            : cause);
         }
     }
 
-    private void end(OpenCall<?> call, long now, String state) {
+    private void timeOut(OpenCall<?> call, long now, String state) {
         String within = " within " + call.elapsed(now);
-        boolean ended = call.end(
-                        Stage.HANDED_IN,
+        boolean aborted = call.abort(
+                        Stage.SUBMITTED,
                         new NoLeaderException("not applied: " + node + " did not get to this request" + within
                                 + ": its disk is not responding, or the machine is overloaded; try another "
                                 + "node, retry is safe"))
-                || (call.get() == Stage.WAITING && call.end(Stage.WAITING, call.timedOutInQueue(now, state)));
-        Stage stage = ended ? Stage.OVER : call.get();
+                || (call.get() == Stage.WAITING && call.abort(Stage.WAITING, call.timedOutInQueue(now, state)));
+        Stage stage = aborted ? Stage.ABORTED : call.get();
         if (stage == Stage.WAITING) { // a client has just requeued it
-            end(call, now, state);
-        } else if (stage == Stage.UNDER_WAY) { // else the raft thread is failing it just now
+            timeOut(call, now, state);
+        } else if (stage == Stage.IN_FLIGHT) { // else the raft thread is failing it just now
             call.caller.completeExceptionally(
-                    call.changes
+                    call.mutates
                             ? new OutcomeUnknownException(
                                     "outcome unknown: it was submitted, but no majority confirmed it" + within
                                             + "; it may have been applied, or may still be (" + state + ")")

@@ -20,8 +20,8 @@ public interface SessionHost {
     long now();
 
     /** Records the commit latency of a batch whose first command was submitted at that time. */
-    void committed(long submittedAt);
+    void recordCommit(long submittedAt);
 
     /** Describes the state of this node, for error messages. */
-    String situation();
+    String describeNode();
 }

@@ -30,7 +30,7 @@ public final class VersionGate {
     enum Decision {
         SEND,
         WAIT,
-        REFUSE
+        REJECT
     }
 
     private final FormatLevels levels;
@@ -53,7 +53,7 @@ public final class VersionGate {
         if (isSupported(head)) {
             return Decision.SEND;
         }
-        return head.level > levels.ceiling() || head.blocksOthers ? Decision.REFUSE : Decision.WAIT;
+        return head.level > levels.ceiling() || head.blocksOthers ? Decision.REJECT : Decision.WAIT;
     }
 
     /**
@@ -90,12 +90,12 @@ public final class VersionGate {
     }
 
     /** The exception for a command that was not sent because of its level. */
-    static NoLeaderException refusal(Submission call, String situation) {
+    static NoLeaderException rejection(Submission call, String nodeState) {
         String prefix = "not applied: not every member of the cluster is known to run a release that ";
         String advice = "; upgrade the others, or retry when they are up";
         return new NoLeaderException(
                 call.namesLeases
-                        ? prefix + "has leases" + advice + ": " + situation
-                        : prefix + "can do this" + advice + " (" + situation + ")");
+                        ? prefix + "has leases" + advice + ": " + nodeState
+                        : prefix + "can do this" + advice + " (" + nodeState + ")");
     }
 }

@@ -24,7 +24,7 @@ public final class BackupRestore {
     public static final String UNFINISHED = "restoring";
 
     /** The files that an empty directory may contain. The first belongs to the file system. */
-    private static final Set<String> NOTHING = Set.of("lost+found", "LOCK");
+    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK");
 
     private BackupRestore() {}
 
@@ -41,20 +41,20 @@ public final class BackupRestore {
             empty(directory);
         }
         try (Stream<Path> files = Files.list(directory)) {
-            if (files.anyMatch(file -> !NOTHING.contains(String.valueOf(file.getFileName())))) {
+            if (files.anyMatch(file -> !IGNORED_FILES.contains(String.valueOf(file.getFileName())))) {
                 throw new IllegalStateException(
                         directory + " is not empty: give a new directory, so that nothing that is there is lost");
             }
         }
-        boolean whole = false;
+        boolean complete = false;
         try {
             BackupReader.Content content = read(backup, directory);
-            whole = true;
+            complete = true;
             return content;
         } catch (LogException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } finally {
-            if (!whole) {
+            if (!complete) {
                 empty(directory);
             }
         }
@@ -83,7 +83,7 @@ public final class BackupRestore {
             if (holder != null) {
                 throw new IllegalStateException(directory + " is in use by " + holder + ": wait for it");
             }
-            OwnFiles.deleteAllBut(Set.of("lost+found", UNFINISHED), directory);
+            DataFiles.deleteAllBut(Set.of("lost+found", UNFINISHED), directory);
             disk.delete(UNFINISHED);
         }
     }

@@ -16,5 +16,5 @@ public record DirectorySummary(
      * @param probeResult a description of what was found at its address; null if nothing responded or it was not probed
      */
     public record Peer(
-            String id, String raftAddress, @Nullable String answer) {}
+            String id, String raftAddress, @Nullable String probeResult) {}
 }

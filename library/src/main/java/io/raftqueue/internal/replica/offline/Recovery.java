@@ -8,10 +8,10 @@ import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.NodeIdentity;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import io.raftqueue.internal.membership.ClusterIdentity;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.offline.DirectorySummary.Peer;
-import io.raftqueue.internal.replica.offline.OldMembers.Found;
+import io.raftqueue.internal.replica.offline.MemberProbe.ProbeResult;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -62,21 +62,21 @@ public final class Recovery {
                 .toList();
     }
 
-    private DirectorySummary contents(StoppedReplica replica, Map<String, String> answers) {
+    private DirectorySummary contents(StoppedReplica replica, Map<String, String> descriptions) {
         return new DirectorySummary(
                 identity.name(),
-                ClusterIdentity.brief(members.clusterId()),
+                ClusterIdentity.shortId(members.clusterId()),
                 replica.lastTerm(),
                 replica.lastIndex(),
-                replica.state().allFigures().stream()
-                        .mapToLong(QueueFigures::there)
+                replica.state().allStats().stream()
+                        .mapToLong(ReplicatedQueueStats::totalMessages)
                         .sum(),
-                others(answers));
+                others(descriptions));
     }
 
-    private List<Peer> others(Map<String, String> answers) {
+    private List<Peer> others(Map<String, String> descriptions) {
         return others().stream()
-                .map(each -> new Peer(each.id(), each.raftAddress(), answers.get(each.raftAddress())))
+                .map(peer -> new Peer(peer.id(), peer.raftAddress(), descriptions.get(peer.raftAddress())))
                 .toList();
     }
 
@@ -88,49 +88,51 @@ public final class Recovery {
      * @return the result of {@code confirm}
      * @throws IllegalStateException with the cause and the remedy
      */
-    public boolean run(@Nullable String raftAddress, @Nullable Tls tls, Predicate<DirectorySummary> sure)
+    public boolean run(@Nullable String raftAddress, @Nullable Tls tls, Predicate<DirectorySummary> confirm)
             throws InterruptedException {
-        if (identity.begins() || others().isEmpty()) {
+        if (identity.bootstrapPending() || others().isEmpty()) {
             throw new IllegalStateException(identity.name() + " is the only member of its cluster"
-                    + (identity.begins() ? " already" : "") + ": start it with its usual command line");
+                    + (identity.bootstrapPending() ? " already" : "") + ": start it with its usual command line");
         }
-        Map<String, Found> found = ask(raftAddress, tls);
-        Map<String, String> answers = new TreeMap<>();
-        found.forEach((address, who) -> answers.put(address, describe(who)));
-        refuseIfAlive(found);
-        DirectorySummary asked = new DirectorySummary(
+        Map<String, ProbeResult> found = probeMembers(raftAddress, tls);
+        Map<String, String> descriptions = new TreeMap<>();
+        found.forEach((address, result) -> descriptions.put(address, describe(result)));
+        checkMajorityLost(found);
+        DirectorySummary summary = new DirectorySummary(
                 contents.id(),
                 contents.cluster(),
                 contents.lastTerm(),
                 contents.lastIndex(),
                 contents.messages(),
-                others(answers));
-        if (!sure.test(asked)) {
+                others(descriptions));
+        if (!confirm.test(summary)) {
             return false;
         }
-        try (DataDirectory own = DataDirectory.open(NioDirectory.open(directory), identity.name(), UUID::randomUUID)) {
-            own.beginGeneration(UUID.randomUUID());
+        try (DataDirectory local =
+                DataDirectory.open(NioDirectory.open(directory), identity.name(), UUID::randomUUID)) {
+            local.beginGeneration(UUID.randomUUID());
             return true;
         } catch (LogException | IOException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }
     }
 
-    private Map<String, Found> ask(@Nullable String raftAddress, @Nullable Tls tls) throws InterruptedException {
+    private Map<String, ProbeResult> probeMembers(@Nullable String raftAddress, @Nullable Tls tls)
+            throws InterruptedException {
         Member self = members.member(identity.incarnation());
-        String own = raftAddress != null ? raftAddress : self == null ? null : self.raftAddress();
-        if (own == null) {
+        String local = raftAddress != null ? raftAddress : self == null ? null : self.raftAddress();
+        if (local == null) {
             throw new IllegalStateException(
                     "the directory does not record the Raft address of " + identity.name() + ": specify it");
         }
         List<String> addresses = others().stream().map(Member::raftAddress).toList();
         NodeTls certificates = tls == null ? null : NodeTls.ofMember(tls, identity.name());
         try {
-            HostPort at = HostPort.parse("raftAddress", own, HostPort.Use.TO_REACH);
-            return OldMembers.ask(identity.name(), at, addresses, certificates);
+            HostPort at = HostPort.parse("raftAddress", local, HostPort.Use.CONNECT);
+            return MemberProbe.probe(identity.name(), at, addresses, certificates);
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot contact the other members from " + own + " (" + e.getMessage()
+                    "cannot contact the other members from " + local + " (" + e.getMessage()
                             + "): do this on the machine of " + identity.name()
                             + ", or give the Raft address that it has now",
                     e);
@@ -142,41 +144,43 @@ public final class Recovery {
     }
 
     /** Returns the member that responded, if it is still in this cluster. */
-    private @Nullable Member member(@Nullable Found who) {
-        UUID incarnation = who == null ? null : who.incarnation();
-        HelloAnswer answer = who == null ? null : who.answer();
-        boolean here = answer != null && members.clusterId().equals(answer.clusterId());
-        return here && incarnation != null ? members.member(incarnation) : null;
+    private @Nullable Member member(@Nullable ProbeResult result) {
+        UUID incarnation = result == null ? null : result.incarnation();
+        HelloResponse response = result == null ? null : result.response();
+        boolean sameCluster = response != null && members.clusterId().equals(response.clusterId());
+        return sameCluster && incarnation != null ? members.member(incarnation) : null;
     }
 
-    private void refuseIfAlive(Map<String, Found> found) {
+    private void checkMajorityLost(Map<String, ProbeResult> found) {
         List<String> alive = new ArrayList<>();
-        List<String> unclear = new ArrayList<>();
-        for (Member each : others()) {
-            Found who = found.get(each.raftAddress());
-            HelloAnswer answer = who == null ? null : who.answer();
-            UUID its = answer == null ? null : answer.clusterId();
-            if (its != null && !its.equals(members.clusterId()) && NodeIdentity.isOfGeneration(its)) {
-                throw new IllegalStateException(each.id() + " at " + each.raftAddress()
+        List<String> unidentified = new ArrayList<>();
+        for (Member peer : others()) {
+            ProbeResult result = found.get(peer.raftAddress());
+            HelloResponse response = result == null ? null : result.response();
+            UUID peerClusterId = response == null ? null : response.clusterId();
+            if (peerClusterId != null
+                    && !peerClusterId.equals(members.clusterId())
+                    && NodeIdentity.isOfGeneration(peerClusterId)) {
+                throw new IllegalStateException(peer.id() + " at " + peer.raftAddress()
                         + " was recovered already, and only one can be: move " + directory + " away, and start "
                         + identity.name()
                         + " with an empty directory; messages that only the old one has can be exported");
             }
-            if (answer != null
-                    && members.clusterId().equals(its)
-                    && !answer.leaderId().isEmpty()) {
-                throw new IllegalStateException("cluster " + contents.cluster() + " is alive, " + answer.leaderId()
+            if (response != null
+                    && members.clusterId().equals(peerClusterId)
+                    && !response.leaderId().isEmpty()) {
+                throw new IllegalStateException("cluster " + contents.cluster() + " is alive, " + response.leaderId()
                         + " leads it: start " + identity.name() + " with its usual command line");
             }
-            if (who != null && answer == null) {
-                unclear.add(each.id() + " at " + each.raftAddress()
-                        + (who.trouble() == null ? "" : " (" + who.trouble() + ")"));
-            } else if (each.voter() && each.equals(member(who))) {
-                alive.add(each.id());
+            if (result != null && response == null) {
+                unidentified.add(peer.id() + " at " + peer.raftAddress()
+                        + (result.problem() == null ? "" : " (" + result.problem() + ")"));
+            } else if (peer.voter() && peer.equals(member(result))) {
+                alive.add(peer.id());
             }
         }
-        if (!unclear.isEmpty()) {
-            throw new IllegalStateException("something is listening for " + String.join(", ", unclear)
+        if (!unidentified.isEmpty()) {
+            throw new IllegalStateException("something is listening for " + String.join(", ", unidentified)
                     + ", but does not identify itself: give the certificate of " + identity.name()
                     + " if the cluster uses TLS, or stop what runs there");
         }
@@ -189,11 +193,11 @@ public final class Recovery {
         }
     }
 
-    private String describe(Found who) {
-        if (who.answer() == null) {
+    private String describe(ProbeResult result) {
+        if (result.response() == null) {
             return "it does not identify itself";
         }
-        return member(who) != null
+        return member(result) != null
                 ? "it is running, and may have more data than this directory: stop it and compare"
                 : "it is running without its old directory";
     }

@@ -2,7 +2,7 @@ package io.raftqueue.internal.replica.offline;
 
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
-import io.raftqueue.internal.log.ClockNote;
+import io.raftqueue.internal.log.ClockCheckpoint;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoppedLog;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * known to be committed. Read-only, and needs no more memory than the replica itself. Not thread-safe.
  */
 public final class StoppedReplica implements AutoCloseable {
-    private static final int BYTES_AT_ONCE = 8 << 20;
+    private static final int MAX_READ_BYTES = 8 << 20;
 
     private final StoppedLog stopped;
     private final SegmentedLog log;
@@ -39,12 +39,12 @@ public final class StoppedReplica implements AutoCloseable {
      * @param salvage whether to read what remains of a damaged directory, see {@link #damage}
      * @throws IllegalStateException with the cause and the remedy
      */
-    public static StoppedReplica open(Path directory, boolean salvages) {
+    public static StoppedReplica open(Path directory, boolean salvage) {
         StoppedReplica replica = null;
         boolean opened = false;
         try {
-            replica = new StoppedReplica(StoppedLog.open(directory, CommandCodec::message, salvages));
-            replica.apply(salvages);
+            replica = new StoppedReplica(StoppedLog.open(directory, CommandCodec::message, salvage));
+            replica.apply(salvage);
             opened = true;
             return replica;
         } catch (LogException e) {
@@ -56,7 +56,7 @@ public final class StoppedReplica implements AutoCloseable {
         }
     }
 
-    private void apply(boolean salvages) {
+    private void apply(boolean salvage) {
         StoredSnapshot snapshot = log.snapshot();
         if (snapshot != null) {
             state = QueueState.restore(snapshot.state());
@@ -64,12 +64,12 @@ public final class StoppedReplica implements AutoCloseable {
         LogReplay replay = new LogReplay(log, state);
         try {
             while (state.appliedIndex() < log.lastIndex()) {
-                for (Entry entry : log.entries(state.appliedIndex() + 1, log.lastIndex(), BYTES_AT_ONCE)) {
+                for (Entry entry : log.entries(state.appliedIndex() + 1, log.lastIndex(), MAX_READ_BYTES)) {
                     replay.apply(entry);
                 }
             }
         } catch (LogException e) {
-            if (!salvages) {
+            if (!salvage) {
                 throw e;
             }
             damage = e.getMessage();
@@ -78,7 +78,7 @@ public final class StoppedReplica implements AutoCloseable {
 
     /** Returns a description of what cannot be read, or null if no damage is known. */
     public @Nullable String damage() {
-        return damage == null ? stopped.damage() : damage;
+        return damage == null ? stopped.corruption() : damage;
     }
 
     public String id() {
@@ -99,8 +99,8 @@ public final class StoppedReplica implements AutoCloseable {
     }
 
     /** Whether the next start makes it the only member of a new cluster. */
-    boolean begins() {
-        return stopped.identity().begins();
+    boolean startsNewCluster() {
+        return stopped.identity().bootstrapPending();
     }
 
     StoppedLog stopped() {
@@ -113,9 +113,9 @@ public final class StoppedReplica implements AutoCloseable {
     }
 
     /** Returns the current cluster wall clock, as far as this directory knows it. */
-    public long calendar(long wallMillis) {
-        ClockNote noted = log.clock();
-        return noted == null ? state.time() : Math.max(state.time(), wallMillis - noted.wallAhead());
+    public long clusterWallMillis(long wallMillis) {
+        ClockCheckpoint clockRecord = log.clock();
+        return clockRecord == null ? state.time() : Math.max(state.time(), wallMillis - clockRecord.wallAhead());
     }
 
     /** The body, or null if it cannot be read. */

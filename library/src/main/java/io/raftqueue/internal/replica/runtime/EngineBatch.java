@@ -25,7 +25,7 @@ final class EngineBatch {
      * Returns the exception that rejects the whole batch, or null if a caller of the queue API could have submitted
      * these commands.
      */
-    static @Nullable RuntimeException refusal(List<Command> commands, NodeOptions options) {
+    static @Nullable RuntimeException rejection(List<Command> commands, NodeOptions options) {
         for (Command command : commands) {
             if (command instanceof DeliveryCommand.PassTime
                     || command instanceof DeliveryCommand.Rewrite
@@ -48,14 +48,14 @@ final class EngineBatch {
     }
 
     /** Returns the encoded results, once all calls have completed. */
-    static CompletableFuture<byte[]> answer(List<CompletableFuture<Result>> calls) {
-        var answer = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
+    static CompletableFuture<byte[]> combineResults(List<CompletableFuture<Result>> calls) {
+        var response = new CompletableFuture<byte[]>(); // not a dependent future, which would wrap the exception
         var unused = CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
-                .whenComplete((all, any) -> complete(answer, calls));
-        return answer;
+                .whenComplete((all, any) -> complete(response, calls));
+        return response;
     }
 
-    private static void complete(CompletableFuture<byte[]> answer, List<CompletableFuture<Result>> calls) {
+    private static void complete(CompletableFuture<byte[]> response, List<CompletableFuture<Result>> calls) {
         List<Result> results = new ArrayList<>(calls.size());
         Throwable failure = null;
         for (CompletableFuture<Result> call : calls) {
@@ -68,11 +68,11 @@ final class EngineBatch {
             }
         }
         if (failure == null) {
-            answer.complete(ResultCodec.encode(results));
+            response.complete(ResultCodec.encode(results));
         } else if (results.isEmpty()) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
         } else { // the failure may say that a retry is safe, which it is not for the whole batch
-            answer.completeExceptionally(new OutcomeUnknownException(
+            response.completeExceptionally(new OutcomeUnknownException(
                     "outcome unknown: " + results.size() + " of the " + calls.size()
                             + " commands of the batch were applied, and the others failed: see the cause",
                     failure));

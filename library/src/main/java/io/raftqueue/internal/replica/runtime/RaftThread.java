@@ -50,7 +50,7 @@ final class RaftThread {
     private long peerBytes;
 
     @GuardedBy("lock")
-    private boolean ended;
+    private boolean terminated;
 
     /** The core while the thread is idle and no inline batch is running; otherwise null. */
     @GuardedBy("lock")
@@ -110,7 +110,7 @@ final class RaftThread {
     void execute(Runnable task, Runnable whenDropped) {
         lock.lock();
         try {
-            if (!ended) {
+            if (!terminated) {
                 waiting.add(new Work(task, whenDropped));
                 if (waiting.size() == 1 && idle != null) {
                     taskAdded.signal();
@@ -128,15 +128,15 @@ final class RaftThread {
      *
      * @param mayRunInline whether the calling thread can afford to run the batch, even if it blocks on the disk
      */
-    void executeForPeer(Runnable task, int bytes, boolean mayStandIn) {
+    void executeForPeer(Runnable task, int bytes, boolean mayRunInline) {
         BatchProcessor core;
         lock.lock();
         try {
-            while (peerBytes > MAX_PEER_BYTES && !ended) {
+            while (peerBytes > MAX_PEER_BYTES && !terminated) {
                 drained.await();
             }
             core = idle;
-            if (core == null || !mayStandIn || failure != null || !waiting.isEmpty()) {
+            if (core == null || !mayRunInline || failure != null || !waiting.isEmpty()) {
                 peerBytes += bytes;
                 execute(task, () -> {});
                 return;
@@ -148,10 +148,10 @@ final class RaftThread {
         } finally {
             lock.unlock();
         }
-        standIn(core, task);
+        runInline(core, task);
     }
 
-    private void standIn(BatchProcessor core, Runnable task) {
+    private void runInline(BatchProcessor core, Runnable task) {
         Throwable failed = null;
         long next = System.nanoTime();
         try {
@@ -194,9 +194,9 @@ final class RaftThread {
             // From here on this node appends, acknowledges, votes and applies nothing.
             onFailure.accept(e);
         } finally {
-            List<Work> left = end();
+            List<Work> remaining = terminate();
             work.forEachRemaining(w -> w.whenDropped().run());
-            left.forEach(w -> w.whenDropped().run());
+            remaining.forEach(w -> w.whenDropped().run());
         }
     }
 
@@ -235,9 +235,9 @@ final class RaftThread {
             idle = core;
             wakeAt = due;
             try {
-                for (long left = due - System.nanoTime(); left > 0 && waiting.isEmpty(); ) {
-                    long unused = taskAdded.awaitNanos(left);
-                    left = wakeAt - System.nanoTime();
+                for (long remaining = due - System.nanoTime(); remaining > 0 && waiting.isEmpty(); ) {
+                    long unused = taskAdded.awaitNanos(remaining);
+                    remaining = wakeAt - System.nanoTime();
                 }
             } finally {
                 while (idle == null) {
@@ -262,10 +262,10 @@ final class RaftThread {
     }
 
     /** Rejects later tasks, and returns those still queued. */
-    private List<Work> end() {
+    private List<Work> terminate() {
         lock.lock();
         try {
-            ended = true;
+            terminated = true;
             drained.signalAll();
             return waiting;
         } finally {

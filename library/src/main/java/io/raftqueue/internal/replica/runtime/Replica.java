@@ -22,7 +22,7 @@ public interface Replica extends QueueBackend, ClusterMember {
     }
 
     @Override
-    default String situationNow() {
+    default String describeState() {
         return status().toString();
     }
 

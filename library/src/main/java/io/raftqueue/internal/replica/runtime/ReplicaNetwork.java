@@ -36,7 +36,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     /** The member that each of these processes runs, so that its loss can be reported. */
     private final ConcurrentMap<Long, UUID> members = new ConcurrentHashMap<>();
 
-    private final DuplicateProcesses live = new DuplicateProcesses(server -> inbox().isPeer(server));
+    private final DuplicateProcesses duplicates = new DuplicateProcesses(server -> inbox().isPeer(server));
     /** A random id of this process. */
     private final long process = UUID.randomUUID().getLeastSignificantBits();
 
@@ -53,10 +53,11 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
      * @param bind where to listen instead: {@code host:port}, or {@code :port} for every interface
      * @param tls this node's certificates; null to accept unauthenticated peers
      */
-    ReplicaNetwork(RaftThread thread, HostPort own, @Nullable String bind, @Nullable NodeTls tls) throws IOException {
+    ReplicaNetwork(RaftThread thread, HostPort advertised, @Nullable String bind, @Nullable NodeTls tls)
+            throws IOException {
         this.thread = thread;
         this.tls = tls;
-        HostPort listen = bind == null ? own : HostPort.parse("bindAddress", bind, HostPort.Use.TO_LISTEN);
+        HostPort listen = bind == null ? advertised : HostPort.parse("bindAddress", bind, HostPort.Use.BIND);
         boolean any = listen.host().isEmpty();
         HostPort at = any ? new HostPort("localhost", listen.port()) : listen;
         if (tls == null && (any || !isLoopback(at))) {
@@ -101,11 +102,11 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         byte[] frame = PeerCodec.encode(message);
         String name = tls == null || to == null ? null : inbox().idOf(to);
         if (message.message() instanceof PeerMessage.Presence) {
-            connections.sendSignOfLife(raftAddress, name, frame);
+            connections.sendPresence(raftAddress, name, frame);
         } else if (to == null || inbox().isPeer(to)) {
             connections.send(raftAddress, name, frame, message.message().isBulk());
         } else {
-            connections.answerStranger(raftAddress, frame);
+            connections.sendToNonMember(raftAddress, frame);
         }
     }
 
@@ -115,8 +116,8 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     }
 
     @Override
-    public @Nullable String trouble(String raftAddress) {
-        return connections.trouble(raftAddress);
+    public @Nullable String connectionProblem(String raftAddress) {
+        return connections.connectionProblem(raftAddress);
     }
 
     @Override
@@ -126,54 +127,54 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
 
     @Override
     public int plainConnections() {
-        return connections.plain();
+        return connections.plainConnections();
     }
 
     @Override
-    public void verified(HostPort source, TlsConnection connection) {
+    public void onAuthenticated(HostPort source, TlsConnection connection) {
         verified.put(source, connection);
     }
 
     @Override
-    public void greeted(HostPort source, long start) {
+    public void onGreeting(HostPort source, long start) {
         processes.put(source, start);
     }
 
     @Override
-    public void received(HostPort source, byte[] frame, boolean atLeisure) {
+    public void onFrame(HostPort source, byte[] frame, boolean inline) {
         Envelope envelope = PeerCodec.decode(frame);
-        TlsConnection by = verified.get(source);
-        if (by != null) {
-            checkSender(envelope, by);
+        TlsConnection peerTls = verified.get(source);
+        if (peerTls != null) {
+            checkSender(envelope, peerTls);
         }
         inbox().validate(envelope);
-        Verdict verdict = speaks(source, envelope.sender());
-        if (verdict == Verdict.HEAR) {
-            thread.executeForPeer(() -> inbox().receive(envelope), frame.length, atLeisure);
-        } else if (verdict == Verdict.REFUSE) {
-            thread.executeForPeer(() -> inbox().refuseSecondProcess(envelope), frame.length, false);
+        Verdict verdict = classifySender(source, envelope.sender());
+        if (verdict == Verdict.ACCEPT) {
+            thread.executeForPeer(() -> inbox().receive(envelope), frame.length, inline);
+        } else if (verdict == Verdict.REJECT) {
+            thread.executeForPeer(() -> inbox().rejectDuplicateProcess(envelope), frame.length, false);
         }
     }
 
     /** Prevents impersonation of another member, by id or by incarnation. */
-    private void checkSender(Envelope envelope, TlsConnection by) {
+    private void checkSender(Envelope envelope, TlsConnection peerTls) {
         String known = inbox().idOf(envelope.sender());
-        if (!by.isOf(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
+        if (!peerTls.identifies(envelope.senderId()) || (known != null && !known.equals(envelope.senderId()))) {
             throw new IllegalArgumentException("it claims to be " + (known == null ? envelope.senderId() : known)
-                    + ", and its certificate is for " + by.owner() + ": give each node its own certificate");
+                    + ", and its certificate is for " + peerTls.peerNames() + ": give each node its own certificate");
         }
     }
 
-    private Verdict speaks(HostPort source, UUID sender) {
+    private Verdict classifySender(HostPort source, UUID sender) {
         Long from = processes.get(source);
         if (from == null) {
             return Verdict.IGNORE; // its connection has just closed
         }
         if (sender.equals(inbox().self())) {
-            return from == process ? Verdict.IGNORE : Verdict.REFUSE;
+            return from == process ? Verdict.IGNORE : Verdict.REJECT;
         }
-        Verdict verdict = live.spoke(sender, from, System.nanoTime());
-        if (verdict == Verdict.HEAR) {
+        Verdict verdict = duplicates.onMessage(sender, from, System.nanoTime());
+        if (verdict == Verdict.ACCEPT) {
             members.put(from, sender);
         }
         return verdict;
@@ -182,19 +183,19 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     @Override
     public boolean isMember(HostPort source) {
         Long from = processes.get(source);
-        return from != null && live.isOfMember(from);
+        return from != null && duplicates.isMemberProcess(from);
     }
 
     /** A member has two connections, and more while it replaces one: it is lost when its process has none left. */
     @Override
-    public void ended(HostPort source) {
+    public void onClosed(HostPort source) {
         verified.remove(source);
         Long from = processes.remove(source);
         if (from == null || processes.containsValue(from)) {
             return;
         }
         UUID peer = members.remove(from);
-        if (peer != null && live.ended(peer, from)) {
+        if (peer != null && duplicates.onDisconnected(peer, from)) {
             LOG.debug("the connection from {} ended", peer);
             thread.execute(() -> inbox().peerLost(peer), () -> {});
         }

@@ -23,7 +23,7 @@ import io.raftqueue.internal.replica.Environment;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.offline.BackupRestore;
-import io.raftqueue.internal.replica.offline.OwnFiles;
+import io.raftqueue.internal.replica.offline.DataFiles;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 /** The resources of a replica: its directory, log, threads, connections and the JGroups channel around them. */
 final class ReplicaStack {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStack.class);
-    private static final long LEAVE_LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long SHUTDOWN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long DRAIN_SECONDS = 5;
 
     private final NodeOptions options;
@@ -57,10 +57,10 @@ final class ReplicaStack {
     final SegmentedLog log;
     private final ScheduledExecutorService background;
     /** Creates the log's next segment, which must not wait for a snapshot or a transfer. */
-    private final ExecutorService ahead;
+    private final ExecutorService preallocator;
 
     /** Calls fsync on the log, which callers wait for. */
-    private final ExecutorService forces;
+    private final ExecutorService fsyncs;
 
     private final ExecutorService completions;
     final RaftThread raft;
@@ -69,7 +69,7 @@ final class ReplicaStack {
     final RaftChannel channel;
     final ReplicaFacade core;
     /** The files that were in the directory before this node started. */
-    private final Set<String> before;
+    private final Set<String> preexistingFiles;
 
     private volatile @Nullable Thread teardown;
 
@@ -80,19 +80,19 @@ final class ReplicaStack {
         this.onFailure = onFailure;
         String name = options.id().isEmpty() ? "node" : options.id();
         this.background = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-disk-" + name));
-        this.ahead = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-ahead-" + name));
-        this.forces = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-fsync-" + name));
+        this.preallocator = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-ahead-" + name));
+        this.fsyncs = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-fsync-" + name));
         this.completions = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-answers-" + name));
         try (Undo undo = new Undo()) {
             undo.add(background::shutdownNow);
-            undo.add(ahead::shutdownNow);
-            undo.add(forces::shutdownNow);
+            undo.add(preallocator::shutdownNow);
+            undo.add(fsyncs::shutdownNow);
             undo.add(completions::shutdownNow);
             this.tls = options.tls() == null ? null : NodeTls.ofMember(options.tls(), options.id());
             undo.add(this::closeTls);
             this.disk = NioDirectory.open(options.directory());
-            this.before = Set.copyOf(disk.list());
-            if (before.contains(BackupRestore.UNFINISHED)) {
+            this.preexistingFiles = Set.copyOf(disk.list());
+            if (preexistingFiles.contains(BackupRestore.UNFINISHED)) {
                 disk.close();
                 throw new IllegalStateException(
                         options.directory() + " holds an incomplete backup: run \"queue restore\" again");
@@ -106,17 +106,14 @@ final class ReplicaStack {
             this.directory = DataDirectory.open(disk, options.id(), UUID::randomUUID);
             undo.add(directory::close);
             if (tls != null) {
-                tls.isMember(directory.identity().name());
+                tls.setMemberId(directory.identity().name());
             }
-            this.log = directory.openLog(logOptions(options), CommandCodec::message, task -> run(ahead, task));
+            this.log = directory.openLog(logOptions(options), CommandCodec::message, task -> run(preallocator, task));
             undo.add(log::close);
             String raftAddress = raftAddress();
             this.raft = new RaftThread(onFailure);
             this.network = new ReplicaNetwork(
-                    raft,
-                    HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH),
-                    options.bindAddress(),
-                    tls);
+                    raft, HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
             undo.add(network.connections()::close);
             this.core = new ReplicaFacade(new Environment(
                     new LocalNode(
@@ -131,7 +128,7 @@ final class ReplicaStack {
                     network,
                     completions,
                     task -> onDisk(background, task),
-                    task -> onDisk(forces, () -> endAtAnError(task)),
+                    task -> onDisk(fsyncs, () -> runOrFailNode(task)),
                     task -> DaemonThreads.named("raftqueue-state-" + name)
                             .newThread(task)
                             .start(),
@@ -168,15 +165,15 @@ final class ReplicaStack {
     }
 
     private static LogOptions logOptions(NodeOptions options) {
-        LogOptions usual = LogOptions.defaults();
+        LogOptions base = LogOptions.defaults();
         long cache = MemoryLimits.ofThisProcess().logTailCache();
-        LogOptions defaults = usual.withFsync(options.fsync()).withTailCacheBytes(cache);
+        LogOptions defaults = base.withFsync(options.fsync()).withTailCacheBytes(cache);
         return options.diskWatermarkBytes() < 0 ? defaults : defaults.withWatermark(options.diskWatermarkBytes(), 0.99);
     }
 
     private String raftAddress() {
-        String given = options.raftAddress();
-        return given.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : given;
+        String configured = options.raftAddress();
+        return configured.isEmpty() ? StoredConfiguration.raftAddress(log, directory.identity()) : configured;
     }
 
     String id() {
@@ -194,8 +191,8 @@ final class ReplicaStack {
 
     /** Returns why this address is unreachable, or null if it is reachable or nothing was sent there. */
     @Nullable
-    String trouble(String raftAddress) {
-        return network.connections().trouble(raftAddress);
+    String connectionProblem(String raftAddress) {
+        return network.connections().connectionProblem(raftAddress);
     }
 
     private void onDisk(ExecutorService executor, Runnable task) {
@@ -213,7 +210,7 @@ final class ReplicaStack {
      * Runs a recurring task on which callers depend (fsync, or timing out calls) and fails the node on an Error.
      * Otherwise one OutOfMemoryError would cancel the task, and callers would hang.
      */
-    void endAtAnError(Runnable task) {
+    void runOrFailNode(Runnable task) {
         try {
             task.run();
         } catch (Error e) {
@@ -233,19 +230,19 @@ final class ReplicaStack {
      * Transfers leadership, and completes the future when nothing is in flight or at the deadline. Called on the Raft
      * thread.
      */
-    void leaveBy(long deadline, CompletableFuture<Void> left) {
-        if (core.tryToLeave() || System.nanoTime() - deadline >= 0) {
-            left.complete(null);
+    void shutDownGracefully(long deadline, CompletableFuture<Void> done) {
+        if (core.tryGracefulShutdown() || System.nanoTime() - deadline >= 0) {
+            done.complete(null);
         } else {
             var unused = background.schedule(
-                    () -> raft.execute(() -> leaveBy(deadline, left), () -> left.complete(null)),
-                    LEAVE_LOOK_NANOS,
+                    () -> raft.execute(() -> shutDownGracefully(deadline, done), () -> done.complete(null)),
+                    SHUTDOWN_POLL_NANOS,
                     TimeUnit.NANOSECONDS);
         }
     }
 
     /** Whether the current thread is closing the node after a failure. */
-    boolean onTeardown() {
+    boolean isTeardownThread() {
         return Thread.currentThread() == teardown;
     }
 
@@ -253,12 +250,12 @@ final class ReplicaStack {
      * After a failure, closes the sockets and stops the Raft thread on another thread, then runs {@code callback}
      * there.
      */
-    void abandon(Runnable then) {
+    void tearDown(Runnable callback) {
         Thread thread = DaemonThreads.named(
                         "raftqueue-teardown-" + directory.identity().name())
                 .newThread(() -> {
                     channel.close();
-                    then.run();
+                    callback.run();
                 });
         teardown = thread;
         thread.start();
@@ -268,11 +265,11 @@ final class ReplicaStack {
      * Deletes the files of a node that was rejected by the cluster on its first start, and so has stored nothing. Files
      * from an earlier run are left to the operator.
      */
-    void forgetMistake(Throwable cause) {
+    void deleteFilesIfRejected(Throwable cause) {
         if (cause instanceof MembershipException && directory.identity().epoch() == 1) {
-            endDiskWork();
+            stopDiskWork();
             log.close();
-            OwnFiles.deleteAllBut(before, options.directory());
+            DataFiles.deleteAllBut(preexistingFiles, options.directory());
         }
     }
 
@@ -283,7 +280,7 @@ final class ReplicaStack {
             channel.close();
             awaitTeardown(); // the Raft thread has stopped, possibly with a failure
             core.closeTransfers();
-            endDiskWork();
+            stopDiskWork();
             core.saveClock();
             drain(completions);
         } finally {
@@ -292,7 +289,7 @@ final class ReplicaStack {
             core.releaseHeap();
         }
         if (options.deleteOnClose()) {
-            OwnFiles.delete(options.directory());
+            DataFiles.delete(options.directory());
         }
     }
 
@@ -303,10 +300,10 @@ final class ReplicaStack {
     }
 
     /** Nothing may write to the directory after the log is closed, because its owner may move or delete it then. */
-    private void endDiskWork() {
-        drain(forces);
+    private void stopDiskWork() {
+        drain(fsyncs);
         drain(background);
-        drain(ahead);
+        drain(preallocator);
     }
 
     /** Waits for the teardown thread, which uses the same objects and may block on the disk as often as this one. */

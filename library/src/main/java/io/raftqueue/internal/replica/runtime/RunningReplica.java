@@ -18,17 +18,17 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
-import io.raftqueue.internal.replica.call.HeapRoom;
+import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
-import io.raftqueue.internal.replica.status.DeadLetterNews;
-import io.raftqueue.internal.replica.status.FullQueues;
+import io.raftqueue.internal.replica.status.DeadLetterMonitor;
+import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
@@ -59,8 +59,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private static final long TICK_MILLIS = 20;
     private static final long NO_DEADLINE_NANOS = TimeUnit.DAYS.toNanos(3_650);
     private static final long MEMBERSHIP_GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(30);
+    private static final long GRACEFUL_SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
     private final List<NodeListener> listeners;
     final ReplicaStack stack;
@@ -72,10 +72,10 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final ScheduledThreadPoolExecutor deadlines;
 
     private final NodeOptions options;
-    private final FullQueues fullQueues = new FullQueues();
-    private final DeadLetterNews deadLetters = new DeadLetterNews();
-    private final ClusterEventLog watch;
-    private final AtomicBoolean callsEnded = new AtomicBoolean();
+    private final FullQueueMonitor fullQueues = new FullQueueMonitor();
+    private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
+    private final ClusterEventLog eventLog;
+    private final AtomicBoolean callsFailed = new AtomicBoolean();
 
     RunningReplica(NodeOptions options) {
         this.listeners = options.listeners();
@@ -88,20 +88,21 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         Uninterruptible.run("raftqueue-start", this::connect);
         this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
         var unused = deadlines.scheduleWithFixedDelay(
-                () -> stack.endAtAnError(() -> core.calls().tick(System.nanoTime(), this::situation)),
+                () -> stack.runOrFailNode(() -> core.calls().tick(System.nanoTime(), this::describeNode)),
                 TICK_MILLIS,
                 TICK_MILLIS,
                 TimeUnit.MILLISECONDS);
         awaitFirstStatus();
-        this.watch = new ClusterEventLog(id(), published::status, stack::trouble, this::look, System::nanoTime);
-        watch.start();
+        this.eventLog = new ClusterEventLog(
+                id(), published::status, stack::connectionProblem, this::runMonitors, System::nanoTime);
+        eventLog.start();
     }
 
-    private void look(NodeStatus status) {
+    private void runMonitors(NodeStatus status) {
         long now = System.nanoTime();
         core.checkClocks(status, System.currentTimeMillis(), now);
-        fullQueues.look(status, core.allFigures(), now);
-        deadLetters.look(status, core.allFigures(), now);
+        fullQueues.check(status, core.allQueueStats(), now);
+        deadLetters.check(status, core.allQueueStats(), now);
     }
 
     private void connect() {
@@ -143,9 +144,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public void batchEnded(long now) {
         core.publishStatus(now, false);
-        String disk = core.diskNews();
+        String disk = core.pollDiskReport();
         if (disk != null) {
-            tell(l -> l.diskTrouble(disk));
+            notifyListeners(l -> l.diskTrouble(disk));
         }
     }
 
@@ -161,8 +162,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
-        long growth = HeapRoom.growth(command, core::figures);
-        return enter(submission(command, growth, late, deadlineNanos), core.refusal(command, growth), core::submit);
+        long growth = HeapCapacity.growth(command, core::queueStats);
+        return enter(submission(command, growth, late, deadlineNanos), core.rejection(command, growth), core::submit);
     }
 
     private static Submission submission(
@@ -173,18 +174,18 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
-        List<CompletableFuture<Result>> answers = new ArrayList<>(commands.size());
+        List<CompletableFuture<Result>> results = new ArrayList<>(commands.size());
         List<Submission> admitted = new ArrayList<>(commands.size());
         for (Command command : commands) {
-            long growth = HeapRoom.growth(command, core::figures);
+            long growth = HeapCapacity.growth(command, core::queueStats);
             Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
-            answers.add(call.caller);
-            if (admits(call, core.refusal(command, growth))) {
+            results.add(call.caller);
+            if (admit(call, core.rejection(command, growth))) {
                 admitted.add(call);
             }
         }
-        stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::dropped));
-        return answers;
+        stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::onDropped));
+        return results;
     }
 
     /**
@@ -193,28 +194,28 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
      * @param task receives the call on that thread, and starts or queues it
      */
     private <T, C extends OpenCall<T>> CompletableFuture<T> enter(
-            C call, @Nullable RaftQueueException refusal, Consumer<C> task) {
-        if (admits(call, refusal)) {
-            stack.raft.execute(() -> task.accept(call), () -> dropped(call));
+            C call, @Nullable RaftQueueException rejection, Consumer<C> task) {
+        if (admit(call, rejection)) {
+            stack.raft.execute(() -> task.accept(call), () -> onDropped(call));
         }
         return call.caller;
     }
 
     /** Returns whether the call is admitted. If not, it has been failed. */
-    private boolean admits(OpenCall<?> call, @Nullable RaftQueueException refusal) {
+    private boolean admit(OpenCall<?> call, @Nullable RaftQueueException rejection) {
         if (lifecycle.isClosing() || lifecycle.failure() != null) {
-            call.caller.completeExceptionally(ended());
-        } else if (refusal != null) {
-            call.caller.completeExceptionally(refusal);
+            call.caller.completeExceptionally(closedException());
+        } else if (rejection != null) {
+            call.caller.completeExceptionally(rejection);
         } else {
-            return core.calls().enter(call);
+            return core.calls().admit(call);
         }
         return false;
     }
 
     /** Fails a call that was still queued when the Raft thread stopped. */
-    private void dropped(OpenCall<?> call) {
-        call.refuse(ended());
+    private void onDropped(OpenCall<?> call) {
+        call.reject(closedException());
     }
 
     @Override
@@ -227,18 +228,18 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         // The batch's sender, epoch and serial are ignored: the state would reject them, or mistake them for this
         // node's.
         List<Command> commands = CommandCodec.decode(batch).commands();
-        RuntimeException refusal = EngineBatch.refusal(commands, options);
-        if (refusal != null) {
-            return CompletableFuture.failedFuture(refusal);
+        RuntimeException rejection = EngineBatch.rejection(commands, options);
+        if (rejection != null) {
+            return CompletableFuture.failedFuture(rejection);
         }
         Role role = status().role();
         if (role != Role.LEADER) { // as in jgroups-raft, whose programs may count on it
             return CompletableFuture.failedFuture(
                     role == Role.SHUTDOWN
-                            ? ended()
-                            : new NoLeaderException("not applied: not leader (" + situation() + ")"));
+                            ? closedException()
+                            : new NoLeaderException("not applied: not leader (" + describeNode() + ")"));
         }
-        return EngineBatch.answer(
+        return EngineBatch.combineResults(
                 submitTogether(commands, System.nanoTime() + options.deadline().toNanos()));
     }
 
@@ -267,17 +268,17 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
                 OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
-                core.refusal(null, 0),
+                core.rejection(null, 0),
                 core::readBarrier);
     }
 
     @Override
-    public String situation() {
-        return published.situation();
+    public String describeNode() {
+        return published.describeNode();
     }
 
     /** Returns the exception for calls after this replica has closed or failed. */
-    private RaftQueueException ended() {
+    private RaftQueueException closedException() {
         Throwable cause = lifecycle.failure();
         return cause != null
                 ? new NodeFailedException(
@@ -288,13 +289,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
-    public @Nullable QueueFigures figures(String queue) {
-        return core.figures(queue);
+    public @Nullable ReplicatedQueueStats queueStats(String queue) {
+        return core.queueStats(queue);
     }
 
     @Override
-    public List<QueueFigures> allFigures() {
-        return core.allFigures();
+    public List<ReplicatedQueueStats> allQueueStats() {
+        return core.allQueueStats();
     }
 
     @Override
@@ -318,14 +319,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
-    public @Nullable MessageBody bodyAtHand(long queueUid, long id) {
-        byte[] stored = stack.log.bodyAtHand(queueUid, id);
+    public @Nullable MessageBody cachedBody(long queueUid, long id) {
+        byte[] stored = stack.log.cachedBody(queueUid, id);
         return stored == null ? null : MessageCodec.decode(stored);
     }
 
     @Override
-    public void wereRead(Result.Taken taken) {
-        core.wereRead(taken);
+    public void releaseBodies(Result.Taken taken) {
+        core.releaseBodies(taken);
     }
 
     @Override
@@ -344,14 +345,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
-    public void askToJoin(String raftAddress) {
-        HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
-        stack.raft.execute(() -> core.askToJoin(raftAddress), () -> {});
+    public void requestJoin(String raftAddress) {
+        HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT);
+        stack.raft.execute(() -> core.requestJoin(raftAddress), () -> {});
     }
 
     @Override
     public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
-        HostPort.parse("raftAddress", raftAddress, HostPort.Use.TO_REACH);
+        HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT);
         Name.checkedNodeId(id);
         return membership(Admin.Kind.JOIN, id, raftAddress, false, deadlineNanos);
     }
@@ -363,8 +364,8 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
-    public void handOver(String id) {
-        stack.raft.execute(() -> core.handOver(id), () -> {});
+    public void transferLeadership(String id) {
+        stack.raft.execute(() -> core.transferLeadership(id), () -> {});
     }
 
     private CompletableFuture<JoinOutcome> membership(
@@ -393,14 +394,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
-        core.backup(to, this::ended);
+        core.backup(to, this::closedException);
     }
 
     @Override
     public void roleChanged(Role from, Role to, long term) {
         core.publishStatus(System.nanoTime(), true);
         stack.channel.roleChanged(to);
-        tell(l -> l.roleChanged(from, to, term));
+        notifyListeners(l -> l.roleChanged(from, to, term));
     }
 
     @Override
@@ -409,28 +410,28 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             published.countLeaderChange();
         }
         core.publishStatus(System.nanoTime(), true);
-        tell(l -> l.leaderChanged(leaderId, term));
+        notifyListeners(l -> l.leaderChanged(leaderId, term));
     }
 
     @Override
     public void membersChanged() {
         core.publishStatus(System.nanoTime(), true);
         List<MemberStatus> members = published.status().members();
-        tell(l -> l.membersChanged(members));
+        notifyListeners(l -> l.membersChanged(members));
     }
 
     @Override
     public void queuesChanged() {
-        tell(NodeListener::queuesChanged);
+        notifyListeners(NodeListener::queuesChanged);
     }
 
     @Override
     public void queueFull(String queue) {
-        tell(l -> l.queueFull(queue));
+        notifyListeners(l -> l.queueFull(queue));
     }
 
     @Override
-    public void arrived(String queue) {
+    public void messagesAvailable(String queue) {
         for (Consumer<String> listener : arrivals) {
             try {
                 listener.accept(queue);
@@ -446,7 +447,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         throw cause;
     }
 
-    private void tell(Consumer<NodeListener> event) {
+    private void notifyListeners(Consumer<NodeListener> event) {
         listeners.forEach(event);
     }
 
@@ -456,10 +457,10 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             return;
         }
         LOG.debug("node {} stops", id(), cause);
-        stack.abandon(() -> {
-            endCalls("this node stopped: " + cause.getMessage());
-            stack.forgetMistake(cause);
-            tell(l -> l.failed(cause));
+        stack.tearDown(() -> {
+            failCalls("this node stopped: " + cause.getMessage());
+            stack.deleteFilesIfRejected(cause);
+            notifyListeners(l -> l.failed(cause));
         });
     }
 
@@ -467,74 +468,74 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
      * Fails all calls, once, although both closing and a failure may call this. The Raft thread, which owned them, has
      * stopped.
      */
-    private void endCalls(String why) {
-        if (!callsEnded.compareAndSet(false, true)) {
+    private void failCalls(String reason) {
+        if (!callsFailed.compareAndSet(false, true)) {
             return;
         }
-        core.endCalls(this::ended, why);
-        endForCallers();
+        core.failCalls(this::closedException, reason);
+        releaseCallers();
     }
 
     /** The part of the shutdown that does not need the Raft thread, which may still be blocked on the disk. */
-    private void endForCallers() {
-        core.calls().close(this::ended);
+    private void releaseCallers() {
+        core.calls().close(this::closedException);
         stack.channel.roleChanged(Role.SHUTDOWN);
     }
 
     @Override
     public void close() {
-        close(true, CLOSE_PATIENCE);
+        close(true, CLOSE_TIMEOUT);
     }
 
     @Override
     public void crash() {
-        close(false, CLOSE_PATIENCE);
+        close(false, CLOSE_TIMEOUT);
     }
 
     /**
      * @param timeout how long to wait for a hung disk; closing then continues in the background
      */
-    void close(boolean inGoodOrder, Duration patience) {
+    void close(boolean graceful, Duration timeout) {
         if (!lifecycle.beginClose()) {
             lifecycle.awaitClosed();
-        } else if (stack.onTeardown()) {
-            end(inGoodOrder);
+        } else if (stack.isTeardownThread()) {
+            shutDown(graceful);
         } else {
             var inTime = new CompletableFuture<Boolean>();
-            var unused = deadlines.schedule(() -> inTime.complete(false), patience.toNanos(), TimeUnit.NANOSECONDS);
-            if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> end(inGoodOrder), inTime)) {
+            var unused = deadlines.schedule(() -> inTime.complete(false), timeout.toNanos(), TimeUnit.NANOSECONDS);
+            if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> shutDown(graceful), inTime)) {
                 LOG.warn(
                         "node {} is still blocked on its disk; its directory stays in use until the disk responds",
                         id());
-                endForCallers();
+                releaseCallers();
                 lifecycle.finishClose();
             }
         }
     }
 
-    private boolean end(boolean inGoodOrder) {
+    private boolean shutDown(boolean graceful) {
         try {
-            if (inGoodOrder && lifecycle.failure() == null) {
-                leave();
+            if (graceful && lifecycle.failure() == null) {
+                shutDownGracefully();
             }
-            watch.close();
+            eventLog.close();
             stack.close();
             return true;
         } finally {
-            endCalls("this node was closed");
+            failCalls("this node was closed");
             deadlines.shutdownNow();
             lifecycle.finishClose();
         }
     }
 
     /** Finishes in-flight calls and transfers leadership, so that the others need not wait for an election timeout. */
-    private void leave() {
-        long deadline = System.nanoTime() + LEAVE_NANOS;
+    private void shutDownGracefully() {
+        long deadline = System.nanoTime() + GRACEFUL_SHUTDOWN_NANOS;
         CompletableFuture<Void> left = new CompletableFuture<>();
-        stack.raft.execute(() -> stack.leaveBy(deadline, left), () -> left.complete(null));
+        stack.raft.execute(() -> stack.shutDownGracefully(deadline, left), () -> left.complete(null));
         try {
             // Not orTimeout: its thread in the JDK would keep the class loader of the first caller in memory.
-            left.get(LEAVE_NANOS + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
+            left.get(GRACEFUL_SHUTDOWN_NANOS + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
         } catch (TimeoutException | ExecutionException late) {
             LOG.debug("node {} stops without completing its graceful shutdown", id(), late);
         } catch (InterruptedException e) {

@@ -27,34 +27,34 @@ import org.slf4j.event.Level;
  */
 public final class ClusterEventLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterEventLog.class);
-    private static final long LOOK_MILLIS = 500;
-    private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(4);
+    private static final long CHECK_INTERVAL_MILLIS = 500;
+    private static final long REPORT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private final Supplier<NodeStatus> node;
-    private final Consumer<NodeStatus> others;
-    private final Function<String, @Nullable String> trouble;
+    private final Consumer<NodeStatus> monitors;
+    private final Function<String, @Nullable String> connectionProblem;
     private final LongSupplier nanoTime;
     private final ScheduledThreadPoolExecutor timer;
     private final Map<String, Long> silentSince = new HashMap<>();
-    private final Set<String> toldSilent = new HashSet<>();
-    private String toldLeader = "";
-    private boolean looked;
-    private long lookedAt;
-    private boolean served;
-    private boolean toldSendsRefused;
-    private long sendsRefusedAt;
+    private final Set<String> loggedSilent = new HashSet<>();
+    private String loggedLeader = "";
+    private boolean checked;
+    private long checkedAt;
+    private boolean wasReady;
+    private boolean loggedSendsRejected;
+    private long sendsRejectedAt;
     /** The level at which "not ready" was logged; null if it was not. */
-    private @Nullable Level toldIdle;
+    private @Nullable Level notReadyLevel;
 
-    private @Nullable Long idleSince;
+    private @Nullable Long notReadySince;
     /**
      * Since when {@link #joinProblem} has been the reason; before the first log line, since when there has been any
      * reason.
      */
-    private @Nullable Long outsideSince;
+    private @Nullable Long joinProblemSince;
 
-    private String outside = "";
-    private String toldOutside = "";
+    private String joinProblem = "";
+    private String loggedJoinProblem = "";
 
     /**
      * @param connectionProblem returns why an address is unreachable, or null
@@ -63,39 +63,42 @@ public final class ClusterEventLog implements AutoCloseable {
     public ClusterEventLog(
             String id,
             Supplier<NodeStatus> node,
-            Function<String, @Nullable String> trouble,
-            Consumer<NodeStatus> others,
+            Function<String, @Nullable String> connectionProblem,
+            Consumer<NodeStatus> monitors,
             LongSupplier nanoTime) {
         this.node = node;
-        this.others = others;
-        this.trouble = trouble;
+        this.monitors = monitors;
+        this.connectionProblem = connectionProblem;
         this.nanoTime = nanoTime;
         this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-watch-" + id));
     }
 
     public void start() {
         var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(this::look), LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                DaemonThreads.repeatable(this::check),
+                CHECK_INTERVAL_MILLIS,
+                CHECK_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
-    public void look() {
+    public void check() {
         long now = nanoTime.getAsLong();
         NodeStatus status = node.get();
-        pause(status.id(), now);
+        checkPause(status.id(), now);
         if (status.role() == Role.SHUTDOWN || status.removed()) {
             return;
         }
         if (status.clusterId() == null) {
-            outside(status, now);
+            checkJoining(status, now);
             return;
         }
-        leader(status);
-        service(status, now);
-        sends(status, now);
-        others.accept(status);
+        checkLeader(status);
+        checkReadiness(status, now);
+        checkSends(status, now);
+        monitors.accept(status);
         for (MemberStatus member : status.members()) {
             if (member.voter() && !member.self()) {
-                voter(status.id(), member, now);
+                checkVoter(status.id(), member, now);
             }
         }
     }
@@ -104,34 +107,34 @@ public final class ClusterEventLog implements AutoCloseable {
      * Logs what a node without a cluster is waiting for, which may take indefinitely, and logs again when that changes.
      * If reasons alternate, as when two addresses of a host fail differently, only one is logged.
      */
-    private void outside(NodeStatus status, long now) {
+    private void checkJoining(NodeStatus status, long now) {
         String reason = String.join("; ", status.notReady());
-        if (outsideSince == null || (!toldOutside.isEmpty() && !reason.equals(outside))) {
-            outsideSince = now;
+        if (joinProblemSince == null || (!loggedJoinProblem.isEmpty() && !reason.equals(joinProblem))) {
+            joinProblemSince = now;
         }
-        outside = reason;
-        if (now - outsideSince >= LASTING_NANOS && !reason.equals(toldOutside)) {
-            toldOutside = reason;
+        joinProblem = reason;
+        if (now - joinProblemSince >= REPORT_AFTER_NANOS && !reason.equals(loggedJoinProblem)) {
+            loggedJoinProblem = reason;
             LOG.info("{} is not ready: {}", status.id(), reason);
         }
     }
 
     /** Logs a pause of this process, which explains why the other members report it as unresponsive. */
-    private void pause(String self, long now) {
-        if (looked && now - lookedAt >= LASTING_NANOS) {
+    private void checkPause(String self, long now) {
+        if (checked && now - checkedAt >= REPORT_AFTER_NANOS) {
             LOG.warn(
                     "{} stalled for {} s: its process or machine was suspended, or had no processor time",
                     self,
-                    TimeUnit.NANOSECONDS.toSeconds(now - lookedAt));
+                    TimeUnit.NANOSECONDS.toSeconds(now - checkedAt));
         }
-        looked = true;
-        lookedAt = now;
+        checked = true;
+        checkedAt = now;
     }
 
-    private void leader(NodeStatus status) {
+    private void checkLeader(NodeStatus status) {
         String leader = status.leaderId();
-        if (leader != null && !leader.equals(toldLeader)) {
-            toldLeader = leader;
+        if (leader != null && !leader.equals(loggedLeader)) {
+            loggedLeader = leader;
             if (leader.equals(status.id())) {
                 LOG.info("{} is the leader of cluster {} in term {}", leader, status.clusterId(), status.term());
             } else {
@@ -146,54 +149,56 @@ public final class ClusterEventLog implements AutoCloseable {
     }
 
     /** Logs changes of readiness, once the node has been ready for the first time. */
-    private void service(NodeStatus status, long now) {
-        served |= status.ready();
+    private void checkReadiness(NodeStatus status, long now) {
+        wasReady |= status.ready();
         if (status.ready()) {
-            idleSince = null;
-            if (toldIdle != null) {
-                LOG.atLevel(toldIdle).log("{} is ready again", status.id());
-                toldIdle = null;
+            notReadySince = null;
+            if (notReadyLevel != null) {
+                LOG.atLevel(notReadyLevel).log("{} is ready again", status.id());
+                notReadyLevel = null;
             }
-        } else if (served && toldIdle == null) {
-            idleSince = idleSince == null ? now : idleSince;
-            if (now - idleSince >= LASTING_NANOS) {
+        } else if (wasReady && notReadyLevel == null) {
+            notReadySince = notReadySince == null ? now : notReadySince;
+            if (now - notReadySince >= REPORT_AFTER_NANOS) {
                 // Unresponsive voters have their own warnings.
-                toldIdle = Readiness.standsStill(status) || status.leaderId() != null ? Level.WARN : Level.INFO;
-                LOG.atLevel(toldIdle).log("{} is not ready: {}", status.id(), String.join("; ", status.notReady()));
+                notReadyLevel = Readiness.isStalled(status) || status.leaderId() != null ? Level.WARN : Level.INFO;
+                LOG.atLevel(notReadyLevel)
+                        .log("{} is not ready: {}", status.id(), String.join("; ", status.notReady()));
             }
         }
     }
 
     /** Also logs on nodes that have disk space themselves, because their callers are rejected too. */
-    private void sends(NodeStatus status, long now) {
+    private void checkSends(NodeStatus status, long now) {
         if (!status.sendsRefused().isEmpty()) {
-            sendsRefusedAt = now;
-            if (!toldSendsRefused) {
-                toldSendsRefused = true;
+            sendsRejectedAt = now;
+            if (!loggedSendsRejected) {
+                loggedSendsRejected = true;
                 LOG.warn("{} refuses sends, but receives still work: {}", status.id(), status.sendsRefused());
             }
-        } else if (toldSendsRefused && now - sendsRefusedAt >= LASTING_NANOS) {
-            toldSendsRefused = false;
+        } else if (loggedSendsRejected && now - sendsRejectedAt >= REPORT_AFTER_NANOS) {
+            loggedSendsRejected = false;
             LOG.warn("{} accepts sends again", status.id());
         }
     }
 
     /** Connectivity may be one-way, for example if the voter's host name does not resolve here. */
-    private void voter(String self, MemberStatus member, long now) {
+    private void checkVoter(String self, MemberStatus member, long now) {
         String id = member.id();
-        String why = trouble.apply(member.raftAddress());
-        if (member.reachable() && why == null) {
+        String problem = connectionProblem.apply(member.raftAddress());
+        if (member.reachable() && problem == null) {
             silentSince.remove(id);
-            if (toldSilent.remove(id)) {
+            if (loggedSilent.remove(id)) {
                 LOG.warn("{} has contact with {} again", self, id);
             }
-        } else if (now - silentSince.computeIfAbsent(id, i -> now) >= LASTING_NANOS && toldSilent.add(id)) {
+        } else if (now - silentSince.computeIfAbsent(id, i -> now) >= REPORT_AFTER_NANOS && loggedSilent.add(id)) {
             Duration contact = member.lastContact();
-            boolean heard = contact != null && contact.toNanos() < LASTING_NANOS;
-            String what = heard
-                    ? "receives from " + id + ", but " + (why == null ? "gets no response from it" : "cannot reach it")
+            boolean recentContact = contact != null && contact.toNanos() < REPORT_AFTER_NANOS;
+            String symptom = recentContact
+                    ? "receives from " + id + ", but "
+                            + (problem == null ? "gets no response from it" : "cannot reach it")
                     : "has no contact with " + id + (contact == null ? "" : " for " + contact.toSeconds() + " s");
-            LOG.warn("{} {} at {}{}", self, what, member.raftAddress(), why == null ? "" : ": " + why);
+            LOG.warn("{} {} at {}{}", self, symptom, member.raftAddress(), problem == null ? "" : ": " + problem);
         }
     }
 

@@ -22,13 +22,13 @@ public final class LatencyHistogram {
     };
 
     /** What was recorded within a minute. */
-    private record Minute(long begun, AtomicLongArray counts) {
-        Minute(long begun) {
-            this(begun, new AtomicLongArray(BUCKETS));
+    private record Minute(long startedAt, AtomicLongArray counts) {
+        Minute(long startedAt) {
+            this(startedAt, new AtomicLongArray(BUCKETS));
         }
 
         boolean isRecent(long now) {
-            return now - begun < 2 * MINUTE_NANOS;
+            return now - startedAt < 2 * MINUTE_NANOS;
         }
     }
 
@@ -41,22 +41,22 @@ public final class LatencyHistogram {
     private final AtomicLong nanosSinceStart = new AtomicLong();
 
     /** 0 while no operation runs. */
-    private volatile long begunAt;
+    private volatile long runningSince;
 
     /** Marks the start of an operation. Until it ends, {@link #runningMillis} reports its duration. */
     public void begin(long now) {
-        begunAt = now == 0 ? 1 : now;
+        runningSince = now == 0 ? 1 : now;
     }
 
     public void end(long now) {
-        record(now - begunAt, now);
-        begunAt = 0;
+        record(now - runningSince, now);
+        runningSince = 0;
     }
 
     /** How long the running operation has taken so far; 0 when none runs. */
     long runningMillis(long now) {
-        long begun = begunAt;
-        return begun == 0 ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - begun));
+        long startedAt = runningSince;
+        return startedAt == 0 ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - startedAt));
     }
 
     public void record(long nanos, long now) {
@@ -68,7 +68,7 @@ public final class LatencyHistogram {
 
     private Minute minute(long now) {
         Minute last = minutes.isEmpty() ? null : minutes.get(minutes.size() - 1);
-        if (last != null && now - last.begun < MINUTE_NANOS) {
+        if (last != null && now - last.startedAt < MINUTE_NANOS) {
             return last;
         }
         Minute next = new Minute(now);
@@ -97,7 +97,7 @@ public final class LatencyHistogram {
     }
 
     /** Returns the given quantile of the recent durations in milliseconds, within 12 %, or NaN if there were none. */
-    double millis(double share, long now) {
+    double quantileMillis(double quantile, long now) {
         long[] counts = new long[BUCKETS];
         long total = 0;
         for (Minute minute : minutes) {
@@ -106,7 +106,7 @@ public final class LatencyHistogram {
                 total += minute.counts.get(i);
             }
         }
-        long rank = (long) Math.ceil(total * share);
+        long rank = (long) Math.ceil(total * quantile);
         long seen = 0;
         for (int i = 0; i < BUCKETS; i++) {
             seen += counts[i];

@@ -17,43 +17,43 @@ import org.jspecify.annotations.Nullable;
  * a second and on every change of role.
  */
 public final class PublishedStatus {
-    private static final long POST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long PUBLISH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final StatusSource source;
-    private volatile Facts facts;
+    private volatile ReplicaView view;
     private final Lifecycle lifecycle = new Lifecycle();
 
     private final AtomicLong leaderChanges = new AtomicLong();
     private final Readiness readiness;
-    private final NodeMetrics numbers;
+    private final NodeMetrics metrics;
     private final StateHashes hashes;
-    private volatile boolean posted;
-    private volatile long postedAt;
+    private volatile boolean published;
+    private volatile long publishedAt;
 
     public PublishedStatus(StatusSource source) {
         this.source = source;
         this.readiness = new Readiness(source);
-        this.numbers = new NodeMetrics(source);
+        this.metrics = new NodeMetrics(source);
         this.hashes = new StateHashes(source);
-        this.facts = source.facts(source.nanoTime());
+        this.view = source.view(source.nanoTime());
     }
 
     /** Publishes a new view if it has changed or is due, and returns whether it did. Called on the Raft thread. */
-    public boolean post(long now, boolean news) {
+    public boolean publish(long now, boolean changed) {
         readiness.tick(now);
-        if (!news && now - postedAt < POST_NANOS) {
+        if (!changed && now - publishedAt < PUBLISH_INTERVAL_NANOS) {
             return false;
         }
-        postedAt = now;
-        posted = true;
+        publishedAt = now;
+        published = true;
         hashes.tick(now);
-        facts = source.facts(now);
+        view = source.view(now);
         return true;
     }
 
     /** Returns the view that the Raft thread last published. */
-    public Facts facts() {
-        return facts;
+    public ReplicaView view() {
+        return view;
     }
 
     /** Whether the node is closing or has failed. */
@@ -67,7 +67,7 @@ public final class PublishedStatus {
 
     /** Returns the age of the view. It grows while the Raft thread is blocked, usually on the disk. */
     private long ageMillis(long now) {
-        return posted ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - postedAt)) : 0;
+        return published ? Math.max(0, TimeUnit.NANOSECONDS.toMillis(now - publishedAt)) : 0;
     }
 
     /** The message of an exception about a file is often only the name of that file. */
@@ -76,40 +76,40 @@ public final class PublishedStatus {
         return message == null || cause instanceof FileSystemException ? cause.toString() : message;
     }
 
-    private List<String> notReady(Facts f, @Nullable Throwable cause, long now) {
+    private List<String> notReady(ReplicaView f, @Nullable Throwable cause, long now) {
         if (cause != null) {
             return List.of("failed: " + reason(cause));
         }
-        String obstacle = lifecycle.isClosing() ? "closed" : readiness.obstacle(f, now);
-        return obstacle == null ? List.of() : List.of(obstacle);
+        String problem = lifecycle.isClosing() ? "closed" : readiness.notReadyReason(f, now);
+        return problem == null ? List.of() : List.of(problem);
     }
 
     /** Whether the known leader may be outdated: the Raft thread is stalled, or this node leads and commits nothing. */
-    private boolean outdated(Facts f, long now) {
+    private boolean outdated(ReplicaView f, long now) {
         return !lifecycle.isClosing()
-                && (source.ongoingStallMillis(now) > 0 || f.stuckMillis() > Readiness.PATIENCE_MILLIS);
+                && (source.ongoingStallMillis(now) > 0 || f.stuckMillis() > Readiness.TIMEOUT_MILLIS);
     }
 
-    private static @Nullable Member leader(Facts f, boolean outdated) {
+    private static @Nullable Member leader(ReplicaView f, boolean outdated) {
         return outdated || f.leader() == null || f.configuration() == null
                 ? null
                 : f.configuration().member(f.leader());
     }
 
     public boolean hasLeader() {
-        Facts f = facts;
+        ReplicaView f = view;
         return leader(f, outdated(f, source.nanoTime())) != null;
     }
 
     /** Describes this node for timeout messages: its status, and why it is not in its cluster, if so. */
-    public String situation() {
-        Facts f = facts;
-        String outside = f.removed() ? "removed from its cluster: try another node" : f.refusal();
-        return status() + (outside == null ? "" : "; " + outside);
+    public String describeNode() {
+        ReplicaView f = view;
+        String membershipProblem = f.removed() ? "removed from its cluster: try another node" : f.joinProblem();
+        return status() + (membershipProblem == null ? "" : "; " + membershipProblem);
     }
 
     public NodeStatus status() {
-        Facts f = facts;
+        ReplicaView f = view;
         long now = source.nanoTime();
         boolean outdated = outdated(f, now);
         Member leader = leader(f, outdated);
@@ -119,7 +119,7 @@ public final class PublishedStatus {
                 : outdated && f.role() == Role.LEADER ? Role.CANDIDATE : f.role();
         return new NodeStatus(
                 source.self().name(),
-                f.clusterId() == null ? null : ClusterIdentity.brief(f.clusterId()),
+                f.clusterId() == null ? null : ClusterIdentity.shortId(f.clusterId()),
                 role,
                 leader == null ? null : leader.id(),
                 leader == null ? null : leader.raftAddress(),
@@ -130,8 +130,8 @@ public final class PublishedStatus {
                 f.lastIndex(),
                 f.members(),
                 notReady(f, cause, now),
-                numbers.stats(f, role, leader, hashes.newest()),
-                numbers.figures(f, ageMillis(now), leaderChanges.get(), now),
+                metrics.stats(f, role, leader, hashes.latest()),
+                metrics.gauges(f, ageMillis(now), leaderChanges.get(), now),
                 Map.of(
                         "commit",
                         source.commitLatency().sinceStart(),

@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class Readiness {
     /** How long the leader or the disk may be silent before this node counts as not ready. */
-    static final long PATIENCE_MILLIS = 3_000;
+    static final long TIMEOUT_MILLIS = 3_000;
 
-    private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final StatusSource source;
-    private @Nullable CompletableFuture<Void> question;
-    private long askedAt;
-    private volatile boolean answered;
-    private volatile long answeredAt;
+    private @Nullable CompletableFuture<Void> probe;
+    private long probedAt;
+    private volatile boolean probeSucceeded;
+    private volatile long probeSucceededAt;
 
     Readiness(StatusSource source) {
         this.source = source;
@@ -36,68 +36,69 @@ final class Readiness {
 
     /** Called on the Raft thread. A leader needs no probe, because it knows whether a majority follows it. */
     void tick(long now) {
-        boolean open = question != null && !question.isDone();
-        if (!source.followsLeader() || open || (question != null && now - askedAt < ASK_NANOS)) {
+        boolean open = probe != null && !probe.isDone();
+        if (!source.followsLeader() || open || (probe != null && now - probedAt < PROBE_INTERVAL_NANOS)) {
             return;
         }
         CompletableFuture<Void> next = new CompletableFuture<>();
-        question = next;
-        askedAt = now;
+        probe = next;
+        probedAt = now;
         var unused = next.thenRun(() -> {
-            answeredAt = source.nanoTime();
-            answered = true;
+            probeSucceededAt = source.nanoTime();
+            probeSucceeded = true;
         });
-        long deadline = now + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+        long deadline = now + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
         source.probeLeader(next, deadline, now);
     }
 
-    private boolean answeredLately(long now) {
-        return answered && now - answeredAt <= TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
+    private boolean probeSucceededRecently(long now) {
+        return probeSucceeded && now - probeSucceededAt <= TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     }
 
     /** Whether the node is stalled on its disk or starved of CPU. */
-    static boolean standsStill(NodeStatus status) {
+    static boolean isStalled(NodeStatus status) {
         return Stream.of(NodeFigure.STATUS_AGE_MILLIS, NodeFigure.FSYNC_RUNNING_MILLIS)
-                .anyMatch(figure -> status.figures().getOrDefault(figure.key(), 0.0) > PATIENCE_MILLIS);
+                .anyMatch(metric -> status.figures().getOrDefault(metric.key(), 0.0) > TIMEOUT_MILLIS);
     }
 
     /** Returns why the node is not ready, or null if it is. */
     @Nullable
-    String obstacle(Facts f, long now) {
+    String notReadyReason(ReplicaView f, long now) {
         long fsyncMillis = source.fsyncLatency().runningMillis(now);
-        if (fsyncMillis > PATIENCE_MILLIS) {
-            return "the disk is not responding: an fsync has taken " + TimeText.about(fsyncMillis) + " so far";
+        if (fsyncMillis > TIMEOUT_MILLIS) {
+            return "the disk is not responding: an fsync has taken " + TimeText.rounded(fsyncMillis) + " so far";
         }
         long stallMillis = source.ongoingStallMillis(now);
         if (stallMillis > 0) {
-            return "stalled for " + TimeText.about(stallMillis)
+            return "stalled for " + TimeText.rounded(stallMillis)
                     + ": the disk is not responding, or the machine is overloaded";
         }
-        String outside = outside(f);
-        if (outside != null) {
-            return outside;
+        String reason = nonVoterReason(f);
+        if (reason != null) {
+            return reason;
         }
         if (f.leader() == null) {
-            return "no leader in term " + f.term() + silentVoters(f) + (f.refusal() == null ? "" : "; " + f.refusal());
+            return "no leader in term " + f.term() + silentVoters(f)
+                    + (f.joinProblem() == null ? "" : "; " + f.joinProblem());
         }
         if (source.isMoving()) {
             return "the cluster has not recorded the new address of this node yet, "
                     + source.self().raftAddress() + ": the leader must reach it there";
         }
         if (f.role() == Role.LEADER) {
-            return leaderObstacle(f);
+            return leaderNotReadyReason(f);
         }
-        if (f.leaderSilentMillis() > PATIENCE_MILLIS) {
-            return "no contact with the leader for " + TimeText.about(f.leaderSilentMillis());
+        if (f.leaderSilentMillis() > TIMEOUT_MILLIS) {
+            return "no contact with the leader for " + TimeText.rounded(f.leaderSilentMillis());
         }
         if (f.full()) {
             return "the disk is full: free some space on it, the log cannot append after entry " + f.appliedIndex();
         }
-        if (answeredLately(now)) {
+        if (probeSucceededRecently(now)) {
             return null;
         }
-        if (f.refusal() != null) {
-            return f.refusal();
+        if (f.joinProblem() != null) {
+            return f.joinProblem();
         }
         return f.appliedIndex() < f.knownCommitIndex()
                 ? "catching up: applied " + f.appliedIndex() + " of " + f.knownCommitIndex()
@@ -109,10 +110,11 @@ final class Readiness {
      * Lists the unresponsive voters. One that accepts connections may be healthy while this node is cut off, and then
      * needs no restart.
      */
-    private String silentVoters(Facts f) {
+    private String silentVoters(ReplicaView f) {
         String silent = f.members().stream()
                 .filter(member -> member.voter() && !member.reachable())
-                .map(member -> member.id() + " at " + member.raftAddress() + " (" + way(member.raftAddress()) + ")")
+                .map(member -> member.id() + " at " + member.raftAddress() + " ("
+                        + describeConnection(member.raftAddress()) + ")")
                 .collect(Collectors.joining(", "));
         return silent.isEmpty()
                 ? ""
@@ -121,15 +123,15 @@ final class Readiness {
                         + "new -members";
     }
 
-    private String way(String raftAddress) {
-        String trouble = source.connectionProblem(raftAddress);
-        return trouble != null
-                ? trouble
+    private String describeConnection(String raftAddress) {
+        String problem = source.connectionProblem(raftAddress);
+        return problem != null
+                ? problem
                 : "it is reachable, but may be unable to reach this node at "
                         + source.self().raftAddress();
     }
 
-    private static @Nullable String leaderObstacle(Facts f) {
+    private static @Nullable String leaderNotReadyReason(ReplicaView f) {
         if (!f.serving()) {
             return "leader, but no majority has confirmed it yet";
         }
@@ -137,19 +139,19 @@ final class Readiness {
             return "leader of a new cluster, which stores nothing in its first second: this node may belong to "
                     + "an older one";
         }
-        return f.stuckMillis() > PATIENCE_MILLIS
-                ? "leader, but nothing was committed for " + TimeText.about(f.stuckMillis())
+        return f.stuckMillis() > TIMEOUT_MILLIS
+                ? "leader, but nothing was committed for " + TimeText.rounded(f.stuckMillis())
                         + ": the disks of too many members are not responding"
                 : null;
     }
 
     /** Returns why this node is not a voter of a cluster, or null if it is. */
-    private @Nullable String outside(Facts f) {
+    private @Nullable String nonVoterReason(ReplicaView f) {
         UUID self = source.self().incarnation();
         if (f.configuration() == null) {
-            return f.refusal() != null ? f.refusal() : "in no cluster yet: waiting to be added";
+            return f.joinProblem() != null ? f.joinProblem() : "in no cluster yet: waiting to be added";
         }
-        String cluster = ClusterIdentity.brief(f.configuration().clusterId());
+        String cluster = ClusterIdentity.shortId(f.configuration().clusterId());
         if (f.removed()) {
             return "removed from cluster " + cluster;
         }
@@ -159,12 +161,12 @@ final class Readiness {
         if (f.configuration().isVoter(self)) {
             return null;
         }
-        boolean forgotten = f.leader() == null || f.leaderSilentMillis() > PATIENCE_MILLIS;
+        boolean noLeaderContact = f.leader() == null || f.leaderSilentMillis() > TIMEOUT_MILLIS;
         return "catching up: " + (f.configuration().member(self) == null ? "not a member yet" : "a learner")
                 + ", applied "
                 + f.appliedIndex()
-                + (f.refusal() != null
-                        ? "; " + f.refusal()
-                        : forgotten ? "; no leader is replicating to it: join it again if this persists" : "");
+                + (f.joinProblem() != null
+                        ? "; " + f.joinProblem()
+                        : noLeaderContact ? "; no leader is replicating to it: join it again if this persists" : "");
     }
 }

@@ -14,13 +14,13 @@ final class StateHashes {
     private static final long HASH_SHARE = 100;
 
     /** A state with more messages and keys than this takes over about 10 ms to hash, so another thread hashes it. */
-    private static final long MANY = 20_000;
+    private static final long MAX_INLINE_ITEMS = 20_000;
 
     /** The hash of the state after this entry. */
     record StateHash(long index, long hash) {}
 
     private final StatusSource source;
-    private volatile StateHash newest = new StateHash(0, 0);
+    private volatile StateHash latest = new StateHash(0, 0);
     private long hashedAt;
     private long hashPause = HASH_NANOS;
     private boolean hashing;
@@ -30,20 +30,20 @@ final class StateHashes {
     }
 
     /** Thread-safe. */
-    StateHash newest() {
-        return newest;
+    StateHash latest() {
+        return latest;
     }
 
     /** Once a second while entries are applied, and once after the last one: then all members show the same hash. */
     void tick(long now) {
         QueueState state = source.state();
         long index = state.appliedIndex();
-        if (hashing || index == newest.index() || now - hashedAt < hashPause) {
+        if (hashing || index == latest.index() || now - hashedAt < hashPause) {
             return;
         }
         hashedAt = now;
-        if (state.tracked() + state.keys() <= MANY) {
-            hashed(index, state.hash());
+        if (state.trackedCount() + state.recordCount() <= MAX_INLINE_ITEMS) {
+            recordHash(index, state.hash());
             return;
         }
         hashing = true;
@@ -52,12 +52,12 @@ final class StateHashes {
             if (failure != null) {
                 throw new IllegalStateException("cannot hash the state at index " + index, failure);
             }
-            hashed(index, hash);
+            recordHash(index, hash);
         });
     }
 
-    private void hashed(long index, long hash) {
-        newest = new StateHash(index, hash);
+    private void recordHash(long index, long hash) {
+        latest = new StateHash(index, hash);
         hashPause = Math.max(HASH_NANOS, HASH_SHARE * (source.nanoTime() - hashedAt));
     }
 }

@@ -1,10 +1,10 @@
 package io.raftqueue.internal.replica.status;
 
-import io.raftqueue.internal.log.DiskFigures;
+import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
-import io.raftqueue.internal.queue.QueueFigures;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -13,16 +13,16 @@ import org.jspecify.annotations.Nullable;
 /** The inputs of a node's status. Methods are thread-safe unless documented otherwise. */
 public interface StatusSource {
     /** The log and the disk that holds it. */
-    record Storage(long snapshotIndex, long snapshotTerm, long logBytes, DiskFigures disk) {}
+    record Storage(long snapshotIndex, long snapshotTerm, long logBytes, DiskStats disk) {}
 
     /** Called on the Raft thread. */
-    Facts facts(long now);
+    ReplicaView view(long now);
 
     /** Whether this member knows a leader other than itself. Called on the Raft thread. */
     boolean followsLeader();
 
     /** Makes a linearizable read, as a caller would. Called on the Raft thread. */
-    void probeLeader(CompletableFuture<Void> answer, long deadline, long now);
+    void probeLeader(CompletableFuture<Void> result, long deadline, long now);
 
     /** The applied state. Called on the Raft thread. */
     QueueState state();
@@ -46,7 +46,7 @@ public interface StatusSource {
     @Nullable
     String connectionProblem(String raftAddress);
 
-    List<QueueFigures> queues();
+    List<ReplicatedQueueStats> queues();
 
     Storage storage();
 

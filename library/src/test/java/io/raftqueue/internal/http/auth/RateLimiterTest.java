@@ -12,7 +12,7 @@ class RateLimiterTest {
 
     /** As when each job gets its own token. */
     @Test
-    void namesThatNeverComeAgainAreForgotten() {
+    void idleClientsAreRemoved() {
         long now = System.nanoTime();
         for (int job = 0; job < 100; job++) {
             rates.take(new Client("job-" + job, List.of(), 60), now);
@@ -21,7 +21,7 @@ class RateLimiterTest {
         var busy = new Client("busy", List.of(), 1);
         assertThat(rates.take(busy, now)).isNotPositive();
 
-        rates.forgetIdle(now);
+        rates.removeIdle(now);
 
         assertThat(rates.size()).isEqualTo(1);
         assertThat(rates.take(busy, now)).isPositive();

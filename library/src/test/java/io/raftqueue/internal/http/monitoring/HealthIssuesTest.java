@@ -17,7 +17,7 @@ class HealthIssuesTest {
     private static List<String> ofNodes(String leader, boolean otherReachable, String sendsRefused) {
         return NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
                 .stream()
-                .map(HealthIssue::what)
+                .map(HealthIssue::description)
                 .toList();
     }
 
@@ -45,26 +45,26 @@ class HealthIssuesTest {
                 settings.apply(QueueSettings.DEFAULTS));
     }
 
-    private static List<String> ofQueues(Duration still, QueueStats... queues) {
-        return QueueHealth.of(List.of(queues), queue -> still).stream()
-                .map(HealthIssue::what)
+    private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
+        return QueueHealth.of(List.of(queues), queue -> idleTime).stream()
+                .map(HealthIssue::description)
                 .toList();
     }
 
     @Test
-    void aMemberIsAway() {
+    void unreachableMemberIsReported() {
         assertThat(ofNodes("node01", false, "")).contains("node02 is unreachable: one more failure stops the queue");
-        assertThat(ofNodes("node01", true, "")).noneMatch(what -> what.contains("node02"));
+        assertThat(ofNodes("node01", true, "")).noneMatch(description -> description.contains("node02"));
     }
 
     @Test
-    void nobodyLeads() {
+    void missingLeaderIsReported() {
         assertThat(ofNodes(null, false, ""))
                 .contains("There is no leader: sends and receives are blocked, and node02 is unreachable");
     }
 
     @Test
-    void disksAreFullAndTheCertificateEnds() {
+    void fullDisksAndExpiringCertificateAreReported() {
         assertThat(ofNodes("node01", true, "nearly full disks: node02"))
                 .containsExactly(
                         "Sends are rejected, receives still work: nearly full disks: node02",
@@ -73,28 +73,28 @@ class HealthIssuesTest {
     }
 
     @Test
-    void aRemovedNodeSaysOnlyThat() {
+    void removedNodeReportsOnlyRemoval() {
         assertThat(NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, null, List.of("removed"), true)))
                 .extracting(HealthIssue::kind)
                 .containsExactly("removed");
     }
 
     @Test
-    void aQueueIsFullPausedOrLeftAlone() {
-        assertThat(ofQueues(Duration.ofMinutes(2), queue("full", 5, 0, 0, all -> all.maxMessages(5))))
+    void fullPausedAndUnconsumedQueuesAreReported() {
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("full", 5, 0, 0, defaults -> defaults.maxMessages(5))))
                 .containsExactly("full is full: sends are rejected");
-        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1, 0, 0, all -> all.paused(true))))
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1, 0, 0, defaults -> defaults.paused(true))))
                 .containsExactly("mails is paused: 1 message waiting");
-        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1_200, 0, 90_000, all -> all)))
+        assertThat(ofQueues(Duration.ofMinutes(2), queue("mails", 1_200, 0, 90_000, defaults -> defaults)))
                 .containsExactly("No consumers on mails: 1,200 messages waiting");
-        assertThat(ofQueues(Duration.ofSeconds(2), queue("mails", 1_200, 0, 90_000, all -> all)))
+        assertThat(ofQueues(Duration.ofSeconds(2), queue("mails", 1_200, 0, 90_000, defaults -> defaults)))
                 .isEmpty();
     }
 
     @Test
-    void manyQueuesWithOneTroubleTakeOneLine() {
+    void queuesWithSameProblemShareOneIssue() {
         QueueStats[] many = IntStream.range(1, 1_001)
-                .mapToObj(i -> queue("q" + i, 0, i, 0, all -> all))
+                .mapToObj(i -> queue("q" + i, 0, i, 0, defaults -> defaults))
                 .toArray(QueueStats[]::new);
         assertThat(ofQueues(Duration.ZERO, many))
                 .containsExactly("500,500 dead letters in q1000, q999, q998 and 997 more");

@@ -47,8 +47,8 @@ class RequestBodyTest {
     private UndertowServer server = serve(node);
 
     private UndertowServer serve(RaftNode served) {
-        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.TO_LISTEN_ANYWHERE);
-        Limits limits = Limits.usual(Limits.DEFAULT_BODY_BYTES);
+        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
+        Limits limits = Limits.defaults(Limits.DEFAULT_BODY_BYTES);
         var started = UndertowServer.start(
                 served,
                 listen,
@@ -66,9 +66,9 @@ class RequestBodyTest {
     }
 
     @AfterEach
-    void nothingIsLeft() {
+    void assertNoLeaks() {
         try {
-            until(() -> server.underWay() == 0 && connections.stream().noneMatch(HttpServerConnection::isOpen));
+            until(() -> server.inFlightCount() == 0 && connections.stream().noneMatch(HttpServerConnection::isOpen));
         } finally {
             server.close();
         }
@@ -107,15 +107,15 @@ class RequestBodyTest {
      * Sends a request with a body and without a {@link DisconnectWatcher}. It completes once the node's lock is
      * released.
      */
-    private void waitsForTheNode(RawHttp client, String... headers) throws IOException {
+    private void sendBlockedRequest(RawHttp client, String... headers) throws IOException {
         client.write(request("GET /queues/q/messages", "{}", headers));
-        until(() -> server.underWay() == 1);
+        until(() -> server.inFlightCount() == 1);
         assertThat(readsAreResumed()).isTrue();
     }
 
-    private static void isStoredAs(long id, RawHttp.Answer answer) {
-        assertThat(answer.status()).isEqualTo(201);
-        assertThat(answer.text()).matches(".*\"id\":\"?" + id + "\\b.*\\s*");
+    private static void assertStoredAs(long id, RawHttp.RawResponse response) {
+        assertThat(response.status()).isEqualTo(201);
+        assertThat(response.text()).matches(".*\"id\":\"?" + id + "\\b.*\\s*");
     }
 
     private List<String> stored() {
@@ -126,34 +126,34 @@ class RequestBodyTest {
 
     /** Otherwise the selector would spin on them. */
     @Test
-    void requestsThatComeWhileOneWaitsSuspendTheReadsAndAreAnsweredInOrder() throws IOException {
+    void pipelinedRequestsSuspendReadsAndAreServedInOrder() throws IOException {
         try (var client = new RawHttp(server.address())) {
             client.write(request(SEND, "a"));
-            isStoredAs(1, client.read());
-            until(() -> server.underWay() == 0);
+            assertStoredAs(1, client.read());
+            until(() -> server.inFlightCount() == 0);
             synchronized (node) {
-                waitsForTheNode(client);
+                sendBlockedRequest(client);
                 client.write(request(SEND, "b") + chunked("c") + request(SEND, "d"));
                 until(() -> !readsAreResumed());
                 assertThat(connections).hasSize(2);
             }
             assertThat(client.read().status()).isEqualTo(200);
             for (int id = 2; id <= 4; id++) {
-                isStoredAs(id, client.read());
+                assertStoredAs(id, client.read());
             }
             client.write(request(SEND, "e"));
-            isStoredAs(5, client.read());
+            assertStoredAs(5, client.read());
         }
         assertThat(stored()).containsExactly("a", "b", "c", "d", "e");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "Connection: close\r\n"})
-    void whoClosesItsSideWhileItWaitsGetsItsAnswer(String header) throws IOException {
+    void halfClosedClientGetsItsResponse(String header) throws IOException {
         node.queue("q", PayloadCodec.string()).sendAsync("a").join();
         try (var client = new RawHttp(server.address())) {
             synchronized (node) {
-                waitsForTheNode(client, header);
+                sendBlockedRequest(client, header);
                 client.socket.shutdownOutput();
                 until(() -> !readsAreResumed());
             }
@@ -164,24 +164,24 @@ class RequestBodyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Content-Length: 5\r\n\r\nab", "Transfer-Encoding: chunked\r\n\r\n5\r\nab"})
-    void aBodyThatEndsEarlyIsNotCalledMalformed(String rest) throws IOException {
+    void truncatedBodyIsNotReportedAsMalformed(String rest) throws IOException {
         try (var client = new RawHttp(server.address())) {
             client.write(SEND + HEAD + rest);
             client.socket.shutdownOutput();
-            var answer = client.read();
-            if (answer != null
+            var response = client.read();
+            if (response != null
                     || rest.startsWith("Content-Length")) { // Undertow closes the connection after a truncated chunk
-                assertThat(answer.status()).isEqualTo(408);
+                assertThat(response.status()).isEqualTo(408);
             }
         }
         assertThat(stored()).isEmpty();
     }
 
     @Test
-    void aResetWhileItWaitsSuspendsTheReads() throws IOException {
+    void resetSuspendsReads() throws IOException {
         synchronized (node) {
             try (var client = new RawHttp(server.address())) {
-                waitsForTheNode(client);
+                sendBlockedRequest(client);
                 client.socket.setSoLinger(true, 0);
             }
             until(() -> !readsAreResumed());
@@ -194,7 +194,7 @@ class RequestBodyTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void bodiesThatEndAtEachKindOfReadArriveWhole(boolean pipelined) throws IOException {
+    void bodiesAtReadBoundariesArriveIntact(boolean pipelined) throws IOException {
         List<String> bodies = new ArrayList<>();
         List<String> requests = new ArrayList<>();
         int head = request(SEND, "x".repeat(BUFFER)).length() - BUFFER;
@@ -215,14 +215,14 @@ class RequestBodyTest {
                 if (!pipelined) {
                     client.write(requests.get(i));
                 }
-                isStoredAs(i + 1, client.read());
+                assertStoredAs(i + 1, client.read());
             }
         }
         assertThat(stored()).isEqualTo(bodies);
     }
 
     @Test
-    void aBodyMayComeLateFromAnyByteOn() throws IOException {
+    void bodyMayBeSplitAtAnyByte() throws IOException {
         long id = 0;
         try (var client = new RawHttp(server.address())) {
             for (String request : List.of(request(SEND, "abc"), chunked("ab", "c"))) {
@@ -231,7 +231,7 @@ class RequestBodyTest {
                     long requests = ++id;
                     until(() -> connections.size() == requests && readsAreResumed());
                     client.write(request.substring(cut));
-                    isStoredAs(id, client.read());
+                    assertStoredAs(id, client.read());
                 }
             }
         }
@@ -240,7 +240,7 @@ class RequestBodyTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aClientThatAsksWhetherToContinueMayWaitForTheAnswerOrNot(boolean waits) throws IOException {
+    void expectContinueWorksWithOrWithoutWaiting(boolean waits) throws IOException {
         String request = request(SEND, "abc", "Expect: 100-continue\r\n");
         int cut = request.length() - (waits ? 3 : 0);
         try (var client = new RawHttp(server.address())) {
@@ -248,14 +248,14 @@ class RequestBodyTest {
                 client.write(request.substring(0, cut));
                 assertThat(client.read().status()).isEqualTo(100);
                 client.write(request.substring(cut));
-                isStoredAs(id, client.read());
+                assertStoredAs(id, client.read());
             }
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aReceiverWithABodyThatLeavesBeforeItsAnswerTakesNothing(boolean resets) throws IOException {
+    void disconnectAfterBodyRemovesNothing(boolean resets) throws IOException {
         node.queue("q", PayloadCodec.string()).sendAsync("a").join();
         CompletableFuture<Void> taking = node.holdTakes();
         try (var client = new RawHttp(server.address())) {
@@ -264,29 +264,29 @@ class RequestBodyTest {
             client.socket.setSoLinger(resets, 0);
         }
         taking.complete(null);
-        until(() -> server.underWay() == 0 && node.queueStats("q").depth() == 1);
+        until(() -> server.inFlightCount() == 0 && node.queueStats("q").depth() == 1);
     }
 
     @Test
-    void theLongPollOfAClientEndsWithAMessageOrWhenItHangsUp() throws IOException, InterruptedException {
+    void clientLongPollEndsOnMessageOrDisconnect() throws IOException, InterruptedException {
         byte[] await = new ClientRequest.Await("q", false, 60_000).encoded();
         String poll = request("POST /client", new String(await, StandardCharsets.ISO_8859_1));
         try (RaftNode real = RaftNode.temporary()) {
             real.awaitReady(Duration.ofSeconds(30));
             server.close();
             server = serve(real);
-            try (var gone = new RawHttp(server.address())) {
-                gone.write(poll);
-                until(() -> server.underWay() == 1);
+            try (var disconnecting = new RawHttp(server.address())) {
+                disconnecting.write(poll);
+                until(() -> server.inFlightCount() == 1);
             }
-            until(() -> server.underWay() == 0);
+            until(() -> server.inFlightCount() == 0);
             try (var client = new RawHttp(server.address())) {
                 client.write(poll);
-                until(() -> server.underWay() == 1);
+                until(() -> server.inFlightCount() == 1);
                 client.write(request(SEND, "b"));
                 real.queue("q", PayloadCodec.string()).send("a");
                 assertThat(client.read().status()).isEqualTo(200);
-                isStoredAs(2, client.read());
+                assertStoredAs(2, client.read());
             }
         }
     }

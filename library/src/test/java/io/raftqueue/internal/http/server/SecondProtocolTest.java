@@ -37,17 +37,17 @@ class SecondProtocolTest {
         sender = "Authorization: Bearer " + AccessFile.addToken(access, "sender", List.of("send"));
         browser = "Authorization: Bearer " + AccessFile.addToken(access, "browser", List.of("browse"));
         Call.Handler full = call -> {
-            throw Problem.QUEUE_FULL.refuse("full");
+            throw Problem.QUEUE_FULL.reject("full");
         };
         Protocol xml = context -> context.routes()
                 .add("POST", "/xml", new Route(full, Permission.onQueue(ClientRole.SEND, "q"), XML, 4, Set.of()));
         var node = new InMemoryNode();
-        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.TO_LISTEN_ANYWHERE);
+        HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
         server = UndertowServer.start(
                 node,
                 listen,
                 listen.resolve(),
-                Limits.usual(Limits.DEFAULT_BODY_BYTES),
+                Limits.defaults(Limits.DEFAULT_BODY_BYTES),
                 Set.of(),
                 new AccessControl(new CurrentAccess(access), null, false),
                 List.of(new RestApi(node), xml));

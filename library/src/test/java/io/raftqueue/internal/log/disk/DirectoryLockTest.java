@@ -28,8 +28,8 @@ class DirectoryLockTest {
 
     private static URLClassLoader application() throws Exception {
         List<URL> path = new ArrayList<>();
-        for (String place : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            path.add(Path.of(place).toUri().toURL());
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            path.add(Path.of(entry).toUri().toURL());
         }
         return new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
@@ -39,17 +39,17 @@ class DirectoryLockTest {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
-                        Taker.class.getName(),
+                        LockingProcess.class.getName(),
                         directory.toString())
                 .redirectErrorStream(true)
                 .start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(said).isZero();
-        return said.strip();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output.strip();
     }
 
     @Test
-    void aSecondApplicationIsRefusedAndTheLockStays(@TempDir Path directory) throws Exception {
+    void secondApplicationIsRejectedAndLockIsKept(@TempDir Path directory) throws Exception {
         try (URLClassLoader one = application();
                 URLClassLoader two = application()) {
             Object first = open(one, directory);
@@ -68,8 +68,8 @@ class DirectoryLockTest {
         }
     }
 
-    static final class Taker {
-        private Taker() {}
+    static final class LockingProcess {
+        private LockingProcess() {}
 
         public static void main(String[] arguments) throws Exception {
             System.out.println(NioDirectory.open(Path.of(arguments[0])).lock("taker"));

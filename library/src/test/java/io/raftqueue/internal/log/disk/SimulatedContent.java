@@ -12,12 +12,12 @@ import java.util.function.IntPredicate;
  * copied on write.
  */
 final class SimulatedContent {
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] EMPTY = new byte[0];
     private static final byte[] ZEROS = new byte[256 << 10];
 
     /** One write at {@code position}; {@code bytes} is null for zeros. */
     @SuppressWarnings("ArrayRecordComponent")
-    private record Piece(int position, byte[] bytes, int length) {
+    private record PendingWrite(int position, byte[] bytes, int length) {
         int end() {
             return position + length;
         }
@@ -47,14 +47,14 @@ final class SimulatedContent {
         int next;
     }
 
-    boolean named = true;
+    boolean linked = true;
     int size;
-    private byte[] durable = NOTHING;
-    private byte[] current = NOTHING;
+    private byte[] durable = EMPTY;
+    private byte[] current = EMPTY;
     private boolean ownsDurable;
     private boolean ownsCurrent;
     private int durableSize;
-    private final List<Piece> unforced = new ArrayList<>();
+    private final List<PendingWrite> unforced = new ArrayList<>();
 
     static SimulatedContent of(byte[] bytes, int size) {
         SimulatedContent content = new SimulatedContent();
@@ -82,28 +82,28 @@ final class SimulatedContent {
 
     /** Writes {@code length} bytes of the source. */
     void write(ByteBuffer source, int position, int length) {
-        write(new Piece(position, take(source, length), length));
+        write(new PendingWrite(position, take(source, length), length));
     }
 
-    private void write(Piece piece) {
-        if (piece.covers(current)) {
-            current = piece.bytes;
+    private void write(PendingWrite pending) {
+        if (pending.covers(current)) {
+            current = pending.bytes;
             ownsCurrent = false;
-        } else if (piece.bytes != null || piece.position < current.length) {
-            reach(piece.reach(piece.length));
-            piece.copyTo(current, 0, piece.length);
+        } else if (pending.bytes != null || pending.position < current.length) {
+            reach(pending.reach(pending.length));
+            pending.copyTo(current, 0, pending.length);
         }
-        unforced.add(piece);
-        size = Math.max(size, piece.end());
+        unforced.add(pending);
+        size = Math.max(size, pending.end());
     }
 
     void read(ByteBuffer target, int position, int length) {
-        int there = Math.max(0, Math.min(length, current.length - position));
-        target.put(current, Math.min(position, current.length), there);
-        for (int zeros = length - there; zeros > 0; ) {
-            int some = Math.min(zeros, ZEROS.length);
-            target.put(ZEROS, 0, some);
-            zeros -= some;
+        int stored = Math.max(0, Math.min(length, current.length - position));
+        target.put(current, Math.min(position, current.length), stored);
+        for (int zeros = length - stored; zeros > 0; ) {
+            int chunk = Math.min(zeros, ZEROS.length);
+            target.put(ZEROS, 0, chunk);
+            zeros -= chunk;
         }
     }
 
@@ -112,45 +112,45 @@ final class SimulatedContent {
     }
 
     void force() {
-        for (Piece piece : unforced) {
-            if (piece.covers(durable)) {
-                durable = piece.bytes;
+        for (PendingWrite pending : unforced) {
+            if (pending.covers(durable)) {
+                durable = pending.bytes;
                 ownsDurable = false;
                 continue;
             }
-            int needed = piece.reach(piece.length);
+            int needed = pending.reach(pending.length);
             if (!ownsDurable || durable.length < needed) {
                 int twice = durable.length < needed ? 2 * durable.length : durable.length;
                 durable = Arrays.copyOf(durable, Math.max(needed, twice));
                 ownsDurable = true;
             }
-            piece.copyTo(durable, 0, piece.length);
+            pending.copyTo(durable, 0, pending.length);
         }
         unforced.clear();
         durableSize = size;
     }
 
     /** Simulates a failed fsync: Linux drops the unwritten pages, and the next fsync succeeds without them. */
-    void lose() {
+    void dropUnsynced() {
         unforced.clear();
     }
 
     /** Returns the content after a power cut. */
-    SimulatedContent after(IntPredicate survives, Decisions decisions) {
+    SimulatedContent afterPowerCut(IntPredicate survives, Decisions decisions) {
         byte[] bytes = durable;
         ownsDurable = false;
         int end = durableSize;
-        for (Piece piece : unforced) {
-            for (int at = 0; at < piece.length; ) {
+        for (PendingWrite pending : unforced) {
+            for (int at = 0; at < pending.length; ) {
                 int to = Math.min(
-                        piece.length, at + SimulatedDisk.SECTOR - (piece.position + at) % SimulatedDisk.SECTOR);
+                        pending.length, at + SimulatedDisk.SECTOR - (pending.position + at) % SimulatedDisk.SECTOR);
                 if (survives.test(decisions.next++)) {
-                    int needed = piece.reach(to);
+                    int needed = pending.reach(to);
                     bytes = bytes.length < needed
                             ? Arrays.copyOf(bytes, needed)
                             : bytes == durable ? bytes.clone() : bytes;
-                    piece.copyTo(bytes, at, to);
-                    end = Math.max(end, piece.position + to);
+                    pending.copyTo(bytes, at, to);
+                    end = Math.max(end, pending.position + to);
                 }
                 at = to;
             }

@@ -41,13 +41,13 @@ public final class SimulatedDisk implements DiskDirectory {
         }
     }
 
-    private record NameChange(String gone, String named, SimulatedContent content) {
+    private record NameChange(String removed, String added, SimulatedContent content) {
         void applyTo(Map<String, SimulatedContent> directory) {
-            if (gone != null) {
-                directory.remove(gone);
+            if (removed != null) {
+                directory.remove(removed);
             }
-            if (named != null) {
-                directory.put(named, content);
+            if (added != null) {
+                directory.put(added, content);
             }
         }
     }
@@ -57,7 +57,7 @@ public final class SimulatedDisk implements DiskDirectory {
     private final List<NameChange> unsynced = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
     private final boolean tracing;
-    private String refused;
+    private String rejectedPrefix;
     private long capacity = Long.MAX_VALUE / 4;
     private long operations;
     private long faultAt = -1;
@@ -67,7 +67,7 @@ public final class SimulatedDisk implements DiskDirectory {
     private long used;
     private int open;
     private LongSupplier forceNanos = () -> 0;
-    private long waited;
+    private long fsyncNanos;
 
     public SimulatedDisk() {
         this(false);
@@ -90,20 +90,20 @@ public final class SimulatedDisk implements DiskDirectory {
     }
 
     /** Makes creating files with this name prefix fail as on a full disk. */
-    public void refuse(String beginning) {
-        refused = beginning;
+    public void rejectFilesWithPrefix(String prefix) {
+        rejectedPrefix = prefix;
     }
 
     /** Sets the simulated latency of each fsync, which {@link #drainFsyncNanos} reports. */
-    public SimulatedDisk forcesTake(LongSupplier nanos) {
+    public SimulatedDisk fsyncLatency(LongSupplier nanos) {
         forceNanos = nanos;
         return this;
     }
 
     /** Returns the simulated time spent in fsync since the last call. */
-    public long waited() {
-        long nanos = waited;
-        waited = 0;
+    public long drainFsyncNanos() {
+        long nanos = fsyncNanos;
+        fsyncNanos = 0;
         return nanos;
     }
 
@@ -146,7 +146,7 @@ public final class SimulatedDisk implements DiskDirectory {
                 change.applyTo(kept);
             }
         }
-        kept.forEach((name, content) -> after.add(name, content.after(survives, decisions)));
+        kept.forEach((name, content) -> after.add(name, content.afterPowerCut(survives, decisions)));
         return after;
     }
 
@@ -191,24 +191,24 @@ public final class SimulatedDisk implements DiskDirectory {
     }
 
     public void remove(String name) {
-        forget(names.remove(name));
+        unlink(names.remove(name));
         durableNames.remove(name);
     }
 
-    private void forget(SimulatedContent gone) {
-        if (gone != null) {
-            gone.named = false;
-            used -= gone.size;
+    private void unlink(SimulatedContent removed) {
+        if (removed != null) {
+            removed.linked = false;
+            used -= removed.size;
         }
     }
 
-    private boolean fails(String operation, Object... about) throws IOException {
+    private boolean fails(String operation, Object... arguments) throws IOException {
         if (off) {
             throw new PowerCut(operations);
         }
         operations++;
         if (tracing) {
-            trace.add(String.format(operation, about));
+            trace.add(String.format(operation, arguments));
         }
         if (operations != faultAt) {
             return false;
@@ -235,7 +235,7 @@ public final class SimulatedDisk implements DiskDirectory {
     @Override
     public DiskFile create(String name) throws IOException {
         fails("create %s", name);
-        if (refused != null && name.startsWith(refused)) {
+        if (rejectedPrefix != null && name.startsWith(rejectedPrefix)) {
             throw new DiskFullException("No space left on device");
         }
         if (names.containsKey(name)) {
@@ -263,7 +263,7 @@ public final class SimulatedDisk implements DiskDirectory {
         if (content == null) {
             throw new FileNotFoundException(from);
         }
-        forget(names.put(to, content));
+        unlink(names.put(to, content));
         unsynced.add(new NameChange(from, to, content));
     }
 
@@ -273,7 +273,7 @@ public final class SimulatedDisk implements DiskDirectory {
             return;
         }
         fails("delete %s", name);
-        forget(names.remove(name));
+        unlink(names.remove(name));
         unsynced.add(new NameChange(name, null, null));
     }
 
@@ -356,7 +356,7 @@ public final class SimulatedDisk implements DiskDirectory {
             if (end > content.size && used - content.size + end > capacity) {
                 throw new DiskFullException("No space left on device");
             }
-            if (end > content.size && content.named) {
+            if (end > content.size && content.linked) {
                 used += end - content.size;
             }
             content.write(source, (int) position, length);
@@ -383,10 +383,10 @@ public final class SimulatedDisk implements DiskDirectory {
             try {
                 fails("force %s", name);
             } catch (IOException e) {
-                content.lose();
+                content.dropUnsynced();
                 throw e;
             }
-            waited += forceNanos.getAsLong();
+            fsyncNanos += forceNanos.getAsLong();
             content.force();
         }
 

@@ -18,19 +18,19 @@ public final class SmallDisk implements AutoCloseable {
         BTRFS("mkfs.btrfs", "-q", "-f"),
         TMPFS();
 
-        private final List<String> make;
+        private final List<String> mkfsCommand;
 
-        Kind(String... make) {
-            this.make = List.of(make);
+        Kind(String... mkfsCommand) {
+            this.mkfsCommand = List.of(mkfsCommand);
         }
     }
 
     private final Path image;
-    private final Path place;
+    private final Path mountPoint;
 
-    private SmallDisk(Path image, Path place) {
+    private SmallDisk(Path image, Path mountPoint) {
         this.image = image;
-        this.place = place;
+        this.mountPoint = mountPoint;
     }
 
     /**
@@ -40,29 +40,29 @@ public final class SmallDisk implements AutoCloseable {
      */
     public static SmallDisk mount(Kind kind, Path directory, int megabytes) throws IOException {
         Path image = directory.resolve("image");
-        Path place = Files.createDirectories(directory.resolve("mounted"));
+        Path mountPoint = Files.createDirectories(directory.resolve("mounted"));
         if (kind == Kind.TMPFS) {
-            run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "tmpfs", place.toString());
+            run("mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "tmpfs", mountPoint.toString());
         } else {
             run("truncate", "-s", megabytes + "M", image.toString());
-            List<String> make = new ArrayList<>(kind.make);
-            make.add(image.toString());
-            run(make.toArray(String[]::new));
-            run("mount", "-o", "loop", image.toString(), place.toString());
+            List<String> mkfsCommand = new ArrayList<>(kind.mkfsCommand);
+            mkfsCommand.add(image.toString());
+            run(mkfsCommand.toArray(String[]::new));
+            run("mount", "-o", "loop", image.toString(), mountPoint.toString());
         }
-        return new SmallDisk(image, place);
+        return new SmallDisk(image, mountPoint);
     }
 
-    public Path place() {
-        return place;
+    public Path mountPoint() {
+        return mountPoint;
     }
 
     /** Fills the file system until no block is free. */
     public void fill() throws IOException {
         for (int size = 1 << 20; size >= 4096; size /= 16) {
-            write(place.resolve("filler" + size), size);
-            run("sync", "-f", place.toString());
-            write(place.resolve("more" + size), size);
+            write(mountPoint.resolve("filler" + size), size);
+            run("sync", "-f", mountPoint.toString());
+            write(mountPoint.resolve("more" + size), size);
         }
     }
 
@@ -79,20 +79,20 @@ public final class SmallDisk implements AutoCloseable {
     }
 
     public void free() throws IOException {
-        try (var files = Files.list(place)) {
+        try (var files = Files.list(mountPoint)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 Files.delete(file);
             }
         }
-        run("sync", "-f", place.toString());
+        run("sync", "-f", mountPoint.toString());
     }
 
-    public static void run(String... words) throws IOException {
-        Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    public static void run(String... command) throws IOException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             if (process.waitFor() != 0) {
-                throw new IOException(String.join(" ", words) + ": " + said.strip());
+                throw new IOException(String.join(" ", command) + ": " + output.strip());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -102,7 +102,7 @@ public final class SmallDisk implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        run("umount", place.toString());
+        run("umount", mountPoint.toString());
         Files.deleteIfExists(image);
     }
 }

@@ -22,24 +22,24 @@ class CallersModelTest {
 
     /** Suppresses the expected warnings about messages lost with their responses. */
     @BeforeEach
-    void silence() {
+    void disableLogging() {
         returns.setLevel(Level.OFF);
     }
 
     @AfterEach
-    void speak() {
+    void restoreLogging() {
         returns.setLevel(null);
     }
 
     @Test
-    void everyCallerEndsAndEveryMessageGoesToOne() {
+    void everyCallCompletesAndEveryMessageIsDeliveredOnce() {
         for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
             try {
-                new CallersStory(seed, false).play();
+                new CallersScenario(seed, false).play();
             } catch (RuntimeException | AssertionError e) {
-                var again = new CallersStory(seed, true);
-                assertThatThrownBy(again::play).isNotNull();
-                fail("seed " + seed + ": " + e.getMessage() + "\n" + String.join("\n", again.told), e);
+                var replay = new CallersScenario(seed, true);
+                assertThatThrownBy(replay::play).isNotNull();
+                fail("seed " + seed + ": " + e.getMessage() + "\n" + String.join("\n", replay.events), e);
             }
         }
     }

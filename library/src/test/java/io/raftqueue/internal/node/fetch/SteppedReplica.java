@@ -3,8 +3,8 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.StorageFullException;
-import io.raftqueue.internal.node.LoneNode;
-import io.raftqueue.internal.node.LoneReplica;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * A replica without threads: the test triggers each command's commit, application and response. It behaves as a session
  * may; see {@link io.raftqueue.internal.replica.runtime.Replica#submit}.
  */
-final class SteppedReplica extends LoneReplica {
+final class SteppedReplica extends InMemoryReplica {
     /** A command from this node, or from another node, in which case no local caller awaits it. */
     static final class Call {
         Command command;
-        final CompletableFuture<Result> answer = new CompletableFuture<>();
+        final CompletableFuture<Result> response = new CompletableFuture<>();
         final Consumer<@Nullable Result> late;
         final long deadline;
 
@@ -48,14 +48,14 @@ final class SteppedReplica extends LoneReplica {
             return command.getClass().getSimpleName() + " " + result;
         }
 
-        void fail(RuntimeException why) {
-            if (!answer.completeExceptionally(why)) {
+        void fail(RuntimeException cause) {
+            if (!response.completeExceptionally(cause)) {
                 late.accept(null);
             }
         }
     }
 
-    private record Read(CompletableFuture<Void> answer, long deadline, long committed) {}
+    private record Read(CompletableFuture<Void> response, long deadline, long committed) {}
 
     private final LongSupplier clock;
     private final Queue<Call> waiting = new ArrayDeque<>();
@@ -69,43 +69,43 @@ final class SteppedReplica extends LoneReplica {
     /** Messages that were purged, or taken by other members or by commands whose responses were lost. */
     final Set<Long> gone = new HashSet<>();
 
-    boolean led = true;
+    boolean hasLeader = true;
 
     /** Simulates removal from the cluster: new commands fail immediately. */
-    boolean refuses;
+    boolean rejectsAll;
 
     /** Simulates a full disk: messages cannot be stored or returned. */
     boolean full;
 
     SteppedReplica(LongSupplier clock) {
-        super(LoneNode.options(100));
+        super(SingleNodeFixture.options(100));
         this.clock = clock;
     }
 
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         var call = new Call(command, deadlineNanos, late);
-        if (refuses) {
+        if (rejectsAll) {
             call.fail(new NoLeaderException("refused"));
         } else if (full && command.bodies() > 0) {
             call.fail(new StorageFullException("no room"));
         } else {
             waiting.add(call);
         }
-        return call.answer;
+        return call.response;
     }
 
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         var read = new Read(new CompletableFuture<>(), deadlineNanos, committed());
         reads.add(read);
-        return read.answer;
+        return read.response;
     }
 
     /** Commits another member's command. */
-    void elsewhere(Command command) {
+    void commitRemote(Command command) {
         var call = new Call(command, clock.getAsLong() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
-        var unused = call.answer.thenAccept(result -> remember(result, gone));
+        var unused = call.response.thenAccept(result -> remember(result, gone));
         log.add(call);
     }
 
@@ -115,19 +115,19 @@ final class SteppedReplica extends LoneReplica {
     }
 
     /** Returns the number of cancelled commands that are still in flight. */
-    int needless() {
+    int abandonedCommands() {
         return (int) Stream.concat(log.stream(), applied.stream())
-                .filter(call -> call.answer.isCancelled())
+                .filter(call -> call.response.isCancelled())
                 .count();
     }
 
     boolean canCommit() {
-        return led && !waiting.isEmpty();
+        return hasLeader && !waiting.isEmpty();
     }
 
     void commit() {
         Call next = waiting.remove();
-        if (next.answer.isDone()) {
+        if (next.response.isDone()) {
             next.late.accept(null); // it was never proposed
         } else {
             log.add(next);
@@ -142,7 +142,7 @@ final class SteppedReplica extends LoneReplica {
         Call next = log.remove();
         Set<Long> before = messages(StoredState.READY, StoredState.LEASED);
         if (next.command instanceof Command.PutBack back) {
-            back.messages().forEach(each -> before.add(each.message().sentAtMillis()));
+            back.messages().forEach(item -> before.add(item.message().sentAtMillis()));
         }
         next.result = apply(next.command);
         if (!(next.command instanceof Command.Take)) {
@@ -167,67 +167,68 @@ final class SteppedReplica extends LoneReplica {
         return numbers;
     }
 
-    int answers() {
+    int pendingResponses() {
         return applied.size();
     }
 
     /** Completes one call. Large batches complete on a different thread than small ones, so the order may vary. */
-    void answer(int which) {
-        Call next = applied.remove(which);
-        if (!next.answer.complete(next.result)) {
+    void respond(int position) {
+        Call next = applied.remove(position);
+        if (!next.response.complete(next.result)) {
             next.late.accept(next.result);
         }
     }
 
     boolean canConfirm() {
-        return led && !reads.isEmpty() && reads.get(0).committed < history.size();
+        return hasLeader && !reads.isEmpty() && reads.get(0).committed < history.size();
     }
 
     void confirm() {
-        reads.remove(0).answer.complete(null);
+        reads.remove(0).response.complete(null);
     }
 
     /** Simulates installing a snapshot that no longer contains the results of this member's commands. */
-    void lose() {
+    void loseResponses() {
         while (canApply()) {
             applyNext();
         }
         List<Call> unanswered = List.copyOf(applied);
         applied.clear();
-        for (Call each : unanswered) {
-            remember(each.result, gone);
-            each.answer.completeExceptionally(new OutcomeUnknownException("the answer is lost"));
-            each.late.accept(null);
+        for (Call item : unanswered) {
+            remember(item.result, gone);
+            item.response.completeExceptionally(new OutcomeUnknownException("the answer is lost"));
+            item.late.accept(null);
         }
     }
 
     private void remember(@Nullable Result result, Set<Long> numbers) {
         FetchedMessage.Run run = FetchedMessage.Run.of(result, 0);
         for (int i = 0; run != null && i < run.count(); i++) {
-            numbers.add(number(run.places().bodyQueue(), run.places().firstBody() + i));
+            numbers.add(number(run.locations().bodyQueue(), run.locations().firstBody() + i));
         }
     }
 
     /** Fails the calls whose deadline has passed. */
     void tick() {
         long now = clock.getAsLong();
-        List<Call> over = waiting.stream().filter(call -> isOver(call, now)).toList();
-        waiting.removeAll(over);
-        over.forEach(call -> call.fail(new NoLeaderException("no leader took it")));
-        List<Call> begun = new ArrayList<>(log);
-        begun.addAll(applied);
-        for (Call call : begun) {
-            if (isOver(call, now)) {
-                call.answer.completeExceptionally(new OutcomeUnknownException("no majority confirmed it"));
+        List<Call> expired =
+                waiting.stream().filter(call -> isExpired(call, now)).toList();
+        waiting.removeAll(expired);
+        expired.forEach(call -> call.fail(new NoLeaderException("no leader took it")));
+        List<Call> inFlight = new ArrayList<>(log);
+        inFlight.addAll(applied);
+        for (Call call : inFlight) {
+            if (isExpired(call, now)) {
+                call.response.completeExceptionally(new OutcomeUnknownException("no majority confirmed it"));
             }
         }
         List<Read> late =
                 reads.stream().filter(read -> read.deadline - now <= 0).toList();
         reads.removeAll(late);
-        late.forEach(read -> read.answer.completeExceptionally(new NoLeaderException("nobody answered this read")));
+        late.forEach(read -> read.response.completeExceptionally(new NoLeaderException("nobody answered this read")));
     }
 
-    private static boolean isOver(Call call, long now) {
+    private static boolean isExpired(Call call, long now) {
         boolean takes = call.command instanceof Command.Take || call.command instanceof DeliveryCommand.Lease;
         return takes && call.deadline - now <= 0; // returns effectively have no deadline
     }

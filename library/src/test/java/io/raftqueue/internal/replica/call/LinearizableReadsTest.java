@@ -16,16 +16,16 @@ import org.junit.jupiter.api.Test;
 class LinearizableReadsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    private final List<Long> asked = new ArrayList<>();
+    private final List<Long> requested = new ArrayList<>();
     private final List<Long> cancelled = new ArrayList<>();
     private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
     private final LinearizableReads reads =
-            new LinearizableReads(asked::add, cancelled::add, () -> false, Runnable::run);
+            new LinearizableReads(requested::add, cancelled::add, () -> false, Runnable::run);
 
     private CompletableFuture<Void> read() {
         CompletableFuture<Void> caller = new CompletableFuture<>();
         OpenCall<Void> call = OpenCall.read(caller, SECOND, 0);
-        calls.enter(call);
+        calls.admit(call);
         reads.add(call);
         return caller;
     }
@@ -35,76 +35,76 @@ class LinearizableReadsTest {
     }
 
     @Test
-    void readsThatComeTogetherShareAQuestionAndWaitUntilItsIndexIsApplied() {
+    void concurrentReadsShareRequestAndWaitForApply() {
         CompletableFuture<Void> first = read();
         CompletableFuture<Void> second = read();
         reads.pump();
-        assertThat(asked).containsExactly(1L);
-        reads.answered(1, 10, 9);
-        reads.applied(9);
+        assertThat(requested).containsExactly(1L);
+        reads.onReadIndex(1, 10, 9);
+        reads.onApplied(9);
         assertThat(first).isNotDone();
-        reads.applied(10);
+        reads.onApplied(10);
         assertThat(first).isCompleted();
         assertThat(second).isCompleted();
     }
 
     @Test
-    void aReadThatComesLaterIsNotServedByAnEarlierQuestion() {
+    void laterReadIsNotServedByEarlierRequest() {
         read();
         reads.pump();
         CompletableFuture<Void> later = read();
-        reads.answered(1, 10, 10);
+        reads.onReadIndex(1, 10, 10);
         assertThat(later).isNotDone();
         reads.pump();
-        assertThat(asked).containsExactly(1L, 2L);
-        reads.answered(2, 10, 10);
+        assertThat(requested).containsExactly(1L, 2L);
+        reads.onReadIndex(2, 10, 10);
         assertThat(later).isCompleted();
     }
 
     @Test
-    void withoutALeaderFewQuestionsStandAndReadsEndAtTheirDeadline() {
+    void withoutLeaderRequestsAreBoundedAndReadsTimeOut() {
         List<CompletableFuture<Void>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             all.add(read());
             reads.pump();
         }
-        assertThat(asked).hasSize(4);
+        assertThat(requested).hasSize(4);
         calls.tick(SECOND, () -> "the state");
         reads.tick();
         assertThat(all)
                 .allSatisfy(f -> assertThat(failure(f))
                         .isInstanceOf(NoLeaderException.class)
                         .hasMessageContaining("within 1s"));
-        assertThat(cancelled).containsExactlyElementsOf(asked);
-        reads.answered(1, 10, 10); // a late response with no waiting reads
+        assertThat(cancelled).containsExactlyElementsOf(requested);
+        reads.onReadIndex(1, 10, 10); // a late response with no waiting reads
     }
 
     @Test
-    void whoLeavesIsForgottenAndTheOthersAreServed() {
-        CompletableFuture<Void> gone = read();
-        CompletableFuture<Void> stays = read();
+    void cancelledReadDoesNotAffectOthers() {
+        CompletableFuture<Void> abandoned = read();
+        CompletableFuture<Void> remaining = read();
         reads.pump();
-        gone.cancel(false);
+        abandoned.cancel(false);
         reads.tick();
         assertThat(cancelled).isEmpty();
-        reads.answered(1, 3, 3);
-        assertThat(stays).isCompleted();
+        reads.onReadIndex(1, 3, 3);
+        assertThat(remaining).isCompleted();
     }
 
     @Test
-    void anotherConsensusIsAskedAgainAndTheEndTellsAll() {
-        CompletableFuture<Void> asks = read();
+    void requestsAreResentAndCloseFailsAllReads() {
+        CompletableFuture<Void> inFlight = read();
         reads.pump();
-        CompletableFuture<Void> waits = read();
-        reads.askAgain();
-        assertThat(asked).containsExactly(1L, 1L);
+        CompletableFuture<Void> queued = read();
+        reads.retryPending();
+        assertThat(requested).containsExactly(1L, 1L);
         reads.close(() -> new ClosedException("closed"));
-        assertThat(failure(asks)).isInstanceOf(ClosedException.class);
-        assertThat(failure(waits)).isInstanceOf(ClosedException.class);
+        assertThat(failure(inFlight)).isInstanceOf(ClosedException.class);
+        assertThat(failure(queued)).isInstanceOf(ClosedException.class);
     }
 
     @Test
-    void whatWaitsWithoutALeaderIsBounded() {
+    void pendingReadsAreBounded() {
         for (int i = 0; i < 4; i++) {
             read();
             reads.pump();

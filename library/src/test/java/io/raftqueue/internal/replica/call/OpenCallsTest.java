@@ -17,27 +17,27 @@ class OpenCallsTest {
     private static final long DEADLINE = 1_000_000_000L;
 
     private final OpenCalls calls = new OpenCalls("node01", new HeapBudget(1L << 40).share());
-    private final List<String> late = new ArrayList<>();
+    private final List<String> lateResults = new ArrayList<>();
 
-    private OpenCall<String> call(boolean changes) {
-        return entered(new OpenCall<>(new CompletableFuture<>(), late::add, 0, changes, DEADLINE, 0));
+    private OpenCall<String> call(boolean mutates) {
+        return entered(new OpenCall<>(new CompletableFuture<>(), lateResults::add, 0, mutates, DEADLINE, 0));
     }
 
     private OpenCall<String> entered(OpenCall<String> call) {
-        assertThat(calls.enter(call)).isTrue();
+        assertThat(calls.admit(call)).isTrue();
         return call;
     }
 
     private OpenCall<String> large(int bytes) {
-        return new OpenCall<>(new CompletableFuture<>(), late::add, bytes, true, DEADLINE, 0);
+        return new OpenCall<>(new CompletableFuture<>(), lateResults::add, bytes, true, DEADLINE, 0);
     }
 
     private static Throwable failure(OpenCall<?> call) {
-        return call.caller.handle((value, why) -> why).join();
+        return call.caller.handle((value, failure) -> failure).join();
     }
 
     @Test
-    void whatTheRaftThreadDidNotComeToNeverBegins() {
+    void callThatTimesOutUnprocessedNeverStarts() {
         OpenCall<String> change = call(true);
         calls.tick(DEADLINE - 1, () -> "the state");
         assertThat(change.caller).isNotDone();
@@ -46,11 +46,11 @@ class OpenCallsTest {
                 .isInstanceOf(NoLeaderException.class)
                 .hasMessageStartingWith("not applied: node01 did not get to this request within 1s");
         assertThat(change.enqueue()).isFalse();
-        assertThat(late).isEmpty();
+        assertThat(lateResults).isEmpty();
     }
 
     @Test
-    void whatWasBegunMayStillBeApplied() {
+    void startedWriteHasUnknownOutcome() {
         OpenCall<String> change = call(true);
         OpenCall<String> read = call(false);
         for (OpenCall<String> call : List.of(change, read)) {
@@ -63,37 +63,37 @@ class OpenCallsTest {
     }
 
     @Test
-    void whoLeavesBeforeItBeginsIsToldThatNothingCameOfIt() {
+    void callCancelledBeforeStartReportsNoResult() {
         OpenCall<String> change = call(true);
         change.enqueue();
         change.caller.cancel(false);
         calls.tick(DEADLINE, () -> "the state");
         assertThat(change.begin()).isFalse();
-        assertThat(late).containsExactly((String) null);
+        assertThat(lateResults).containsExactly((String) null);
     }
 
     /** A call that is dropped must never be reported as possibly applied. */
     @Test
-    void aCallWhoseTimeEndsJustWhenItBeginsGoesOnOrIsSurelyNotApplied() {
-        var begins = new AtomicBoolean();
+    void timeoutRacingWithStartReportsConsistentOutcome() {
+        var starting = new AtomicBoolean();
         var caller = new CompletableFuture<String>() {
             @Override
             public boolean isDone() {
-                if (begins.compareAndSet(true, false)) {
+                if (starting.compareAndSet(true, false)) {
                     calls.tick(DEADLINE, () -> "the state");
                 }
                 return super.isDone();
             }
         };
-        OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
+        OpenCall<String> call = entered(new OpenCall<>(caller, lateResults::add, 0, true, DEADLINE, 0));
         call.enqueue();
-        begins.set(true);
-        boolean begun = call.begin();
-        assertThat(failure(call)).isInstanceOf(begun ? OutcomeUnknownException.class : NoLeaderException.class);
+        starting.set(true);
+        boolean started = call.begin();
+        assertThat(failure(call)).isInstanceOf(started ? OutcomeUnknownException.class : NoLeaderException.class);
     }
 
     @Test
-    void aCallWhoseTimeEndsJustWhenItIsRefusedIsSurelyNotApplied() {
+    void timeoutRacingWithRejectionIsNotApplied() {
         var caller = new CompletableFuture<String>() {
             @Override
             public boolean completeExceptionally(Throwable failure) {
@@ -103,19 +103,19 @@ class OpenCallsTest {
                 return super.completeExceptionally(failure);
             }
         };
-        OpenCall<String> call = entered(new OpenCall<>(caller, late::add, 0, true, DEADLINE, 0));
-        call.refuse(new OverloadedException("not applied"));
+        OpenCall<String> call = entered(new OpenCall<>(caller, lateResults::add, 0, true, DEADLINE, 0));
+        call.reject(new OverloadedException("not applied"));
         assertThat(failure(call)).isInstanceOf(OverloadedException.class);
     }
 
     @Test
-    void soMuchMayWaitAndNoMore() {
+    void waitingBytesAreBounded() {
         int half = (int) (OpenCalls.MAX_WAITING_BYTES / 2);
         OpenCall<String> first = entered(large(half));
         entered(large(half));
-        OpenCall<String> refused = large(half);
-        assertThat(calls.enter(refused)).isFalse();
-        assertThat(failure(refused)).isInstanceOf(OverloadedException.class);
+        OpenCall<String> rejected = large(half);
+        assertThat(calls.admit(rejected)).isFalse();
+        assertThat(failure(rejected)).isInstanceOf(OverloadedException.class);
         first.begin();
         entered(large(half));
     }
@@ -126,16 +126,16 @@ class OpenCallsTest {
         OpenCall<String> first = entered(large(half));
         entered(large(half));
         calls.tick(DEADLINE, () -> "the state");
-        assertThat(calls.enter(large(half)))
+        assertThat(calls.admit(large(half)))
                 .as("timed out, but still in memory")
                 .isFalse();
 
-        assertThat(first.discardIfOver()).isTrue();
-        first.refuse(new OverloadedException("not applied"));
+        assertThat(first.discardIfDone()).isTrue();
+        first.reject(new OverloadedException("not applied"));
 
         OpenCall<String> third = entered(large(half));
-        assertThat(calls.enter(large(half))).isFalse();
+        assertThat(calls.admit(large(half))).isFalse();
         assertThat(third.begin() && third.requeue()).isTrue();
-        assertThat(calls.enter(large(half))).as("it is queued again").isFalse();
+        assertThat(calls.admit(large(half))).as("it is queued again").isFalse();
     }
 }

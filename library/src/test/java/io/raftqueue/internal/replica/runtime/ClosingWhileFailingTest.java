@@ -41,10 +41,10 @@ class ClosingWhileFailingTest {
     Path directory;
 
     private final AtomicInteger failures = new AtomicInteger();
-    private final AtomicInteger late = new AtomicInteger();
+    private final AtomicInteger lateResults = new AtomicInteger();
 
     /** Starts one of three members without its peers, so that every call waits. */
-    private RunningReplica alone() {
+    private RunningReplica startWithoutQuorum() {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         return ReplicasFixture.start(
                 "node01",
@@ -67,37 +67,37 @@ class ClosingWhileFailingTest {
     }
 
     @Test
-    void eachCallEndsOnce() throws Exception {
-        RunningReplica replica = alone();
+    void eachCallCompletesOnce() throws Exception {
+        RunningReplica replica = startWithoutQuorum();
         List<CompletableFuture<Result>> calls = new ArrayList<>();
         for (int i = 0; i < CALLS; i++) {
             calls.add(replica.submit(
                     new Command.Purge(ReplicasFixture.QUEUE),
-                    ReplicasFixture.in(Duration.ofHours(1)),
-                    result -> late.incrementAndGet()));
+                    ReplicasFixture.deadlineIn(Duration.ofHours(1)),
+                    result -> lateResults.incrementAndGet()));
         }
-        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> started = new CompletableFuture<>();
         CoreProbe.environment(replica.core).raftThread().accept(() -> {
-            begun.complete(null);
+            started.complete(null);
             await().pollInterval(Duration.ofMillis(1)).until(ClosingWhileFailingTest::isStopping);
             throw new IllegalStateException("broken while it is being closed");
         });
-        begun.get(60, TimeUnit.SECONDS);
+        started.get(60, TimeUnit.SECONDS);
         CompletableFuture.runAsync(replica::crash).get(60, TimeUnit.SECONDS);
 
         assertThat(calls).allMatch(CompletableFuture::isDone);
         assertThatThrownBy(calls.get(0)::join).hasCauseInstanceOf(RaftQueueException.class);
-        assertThat(late).hasValue(0);
+        assertThat(lateResults).hasValue(0);
         assertThat(failures).hasValue(1);
     }
 
     @Test
-    void theCallThatBreaksTheNodeEndsToo() throws Exception {
+    void callThatFailsTheNodeCompletes() throws Exception {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
         replica.submit(
                         new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")),
-                        ReplicasFixture.in(Duration.ofMinutes(1)))
+                        ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
                 .join();
         CompletableFuture<Replica.Messages> call = replica.messages(
                 ReplicasFixture.QUEUE,
@@ -120,23 +120,23 @@ class ClosingWhileFailingTest {
     }
 
     @Test
-    void closingReturnsThoughTheDiskHangsAndEndsWhenItAnswers() throws Exception {
-        RunningReplica replica = alone();
+    void closeReturnsWhileDiskHangsAndFinishesLater() throws Exception {
+        RunningReplica replica = startWithoutQuorum();
         var disk = new CompletableFuture<Void>();
-        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.in(Duration.ofHours(1)));
-        var hangs = new CompletableFuture<Void>();
+        CompletableFuture<Void> call = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofHours(1)));
+        var blocked = new CompletableFuture<Void>();
         CoreProbe.environment(replica.core).raftThread().accept(() -> {
-            hangs.complete(null);
+            blocked.complete(null);
             disk.join();
         });
-        hangs.join();
+        blocked.join();
         try {
             CompletableFuture.runAsync(() -> {
                         replica.close(false, Duration.ofMillis(50));
                         replica.close();
                     })
                     .get(20, TimeUnit.SECONDS);
-            assertThatThrownBy(this::alone).hasMessageContaining("in use");
+            assertThatThrownBy(this::startWithoutQuorum).hasMessageContaining("in use");
         } finally {
             disk.complete(null);
         }
@@ -144,15 +144,15 @@ class ClosingWhileFailingTest {
         await().atMost(Duration.ofSeconds(30))
                 .ignoreExceptionsMatching(e -> String.valueOf(e.getMessage()).contains("in use"))
                 .until(() -> {
-                    alone().crash();
+                    startWithoutQuorum().crash();
                     return true;
                 });
     }
 
     /** A concurrent caller must see a failure, not a closed node. */
     @Test
-    void aCallAtTheMomentOfTheFailureIsToldOfTheFailure() {
-        Set<Class<?>> heard = ConcurrentHashMap.newKeySet();
+    void callRacingWithFailureReportsFailure() {
+        Set<Class<?>> exceptionTypes = ConcurrentHashMap.newKeySet();
         for (int round = 0; round < ROUNDS; round++) {
             RunningReplica replica = ReplicasFixture.start(
                     "node01",
@@ -163,9 +163,10 @@ class ClosingWhileFailingTest {
             CompletableFuture<?> caller = CompletableFuture.runAsync(() -> {
                 CompletableFuture<Void> call;
                 do {
-                    call = replica.readBarrier(ReplicasFixture.in(Duration.ofMinutes(1)));
+                    call = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
                 } while (!call.isCompletedExceptionally());
-                call.handle((done, why) -> heard.add(why.getClass())).join();
+                call.handle((done, failure) -> exceptionTypes.add(failure.getClass()))
+                        .join();
             });
             CoreProbe.environment(replica.core).raftThread().accept(() -> {
                 throw new IllegalStateException("broken while it is called");
@@ -173,12 +174,12 @@ class ClosingWhileFailingTest {
             caller.join();
             replica.crash();
         }
-        assertThat(heard).containsExactly(NodeFailedException.class);
+        assertThat(exceptionTypes).containsExactly(NodeFailedException.class);
     }
 
     /** An application may retry indefinitely, and other nodes in the JVM need the heap. */
     @Test
-    void whoCallsAnEndedNodeForLongHearsWhyAndTakesNoHeap() {
+    void callsToFailedNodeReportCauseAndLeakNoHeap() {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         RunningReplica replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of());
         CoreProbe.environment(replica.core).raftThread().accept(() -> {
@@ -186,7 +187,7 @@ class ClosingWhileFailingTest {
         });
         await().until(() -> replica.status().role() == Role.SHUTDOWN);
         assertThat(lastOfMany(replica)).isInstanceOf(NodeFailedException.class);
-        assertThat(CoreProbe.heapUnderWay(replica.core)).isZero();
+        assertThat(CoreProbe.heapInFlight(replica.core)).isZero();
         replica.crash();
     }
 
@@ -194,22 +195,23 @@ class ClosingWhileFailingTest {
         var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
         CompletableFuture<Result> last = new CompletableFuture<>();
         for (int i = 0; i <= OpenCalls.MAX_WAITING; i++) {
-            last = replica.submit(send, ReplicasFixture.in(Duration.ofMinutes(1)));
+            last = replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
         }
-        return last.handle((done, why) -> why).join();
+        return last.handle((done, failure) -> failure).join();
     }
 
     /** The leader may still carry out the change. */
     @Test
-    void aChangeOfMembersThatWasSentToTheLeaderIsNotCalledNotApplied() {
+    void forwardedMembershipChangeHasUnknownOutcome() {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int follower = cluster.follower();
-            RunningReplica asked = cluster.replica(follower);
-            await().until(asked::hasLeader);
-            CompletableFuture<?> join = asked.join(
-                    "node04", ReplicasFixture.freeAddresses(1).get(0), ReplicasFixture.in(Duration.ofMinutes(1)));
-            CompletableFuture.runAsync(
-                            () -> {}, CoreProbe.environment(asked.core).raftThread()::accept)
+            RunningReplica via = cluster.replica(follower);
+            await().until(via::hasLeader);
+            CompletableFuture<?> join = via.join(
+                    "node04",
+                    ReplicasFixture.freeAddresses(1).get(0),
+                    ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
+            CompletableFuture.runAsync(() -> {}, CoreProbe.environment(via.core).raftThread()::accept)
                     .join(); // the request has been sent
             cluster.kill(follower);
             assertThatThrownBy(join::join).hasCauseInstanceOf(OutcomeUnknownException.class);

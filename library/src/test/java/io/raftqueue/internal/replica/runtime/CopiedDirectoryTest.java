@@ -29,7 +29,7 @@ class CopiedDirectoryTest {
     }
 
     @Test
-    void theSecondProcessIsRefusedAndToldWhyAndTheFirstKeepsItsPlace() throws IOException {
+    void copyIsRejectedAndOriginalKeepsMembership() throws IOException {
         try (ReplicasFixture cluster = new ReplicasFixture(directory, 3)) {
             int copied = cluster.follower();
             String id = cluster.replica(copied).id();
@@ -46,7 +46,7 @@ class CopiedDirectoryTest {
                     List.of());
             try {
                 await().untilAsserted(() -> assertThat(copy.status().notReady())
-                        .anySatisfy(why -> assertThat(why).contains("or a copy of it")));
+                        .anySatisfy(reason -> assertThat(reason).contains("or a copy of it")));
                 for (int i = 0; i < 10; i++) {
                     cluster.send(copied, "m" + i).join();
                 }
@@ -60,8 +60,8 @@ class CopiedDirectoryTest {
         }
     }
 
-    private static String address(ReplicasFixture cluster, int asked, String id) {
-        return cluster.replica(asked).status().members().stream()
+    private static String address(ReplicasFixture cluster, int via, String id) {
+        return cluster.replica(via).status().members().stream()
                 .filter(m -> m.id().equals(id))
                 .map(MemberStatus::raftAddress)
                 .findFirst()

@@ -90,9 +90,9 @@ class EngineBatchesTest {
 
     @Test
     void aBatchOfAnotherSenderIsStoredInOrderAndHasAllResults() {
-        byte[] answer = set(new UUID(7, 7), 1, 1, send("a"), send("b")).join();
+        byte[] response = set(new UUID(7, 7), 1, 1, send("a"), send("b")).join();
 
-        assertThat(ResultCodec.decode(answer)).containsExactly(new Result.Sent(2, 1), new Result.Sent(3, 1));
+        assertThat(ResultCodec.decode(response)).containsExactly(new Result.Sent(2, 1), new Result.Sent(3, 1));
         assertThat(stored()).containsExactly("first", "a", "b");
     }
 
@@ -106,7 +106,7 @@ class EngineBatchesTest {
     }
 
     @Test
-    void aBatchWithTheNextSerialCostsTheNodeNoSend() {
+    void batchWithNextSerialDoesNotDisplaceSend() {
         set(newest.node(), newest.epoch(), newest.serial() + 1, send("of the handle"))
                 .join();
 
@@ -116,7 +116,7 @@ class EngineBatchesTest {
     }
 
     @Test
-    void theHighestEpochDoesNotStopTheNodeForGood() throws InterruptedException {
+    void maxEpochDoesNotDisableNode() throws InterruptedException {
         set(newest.node(), Long.MAX_VALUE, 1, send("a")).join();
         node.close();
         start();
@@ -127,36 +127,36 @@ class EngineBatchesTest {
     }
 
     @Test
-    void aMessageOverTheLimitIsRefusedAsASendIs() {
+    void oversizedMessageIsRejected() {
         assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), send("b".repeat(2 << 20)))::join)
                 .hasCauseInstanceOf(MessageTooLargeException.class);
         assertThat(stored()).containsExactly("first");
     }
 
     @Test
-    void whatOnlyTheNodeSubmitsIsRefused() {
+    void internalCommandsAreRejected() {
         var rewritten = new DeliveryCommand.Rewritten(1, 1, 1, ReplicasFixture.body("other"));
-        for (Command own : List.of(
+        for (Command internal : List.of(
                 new DeliveryCommand.PassTime(ReplicasFixture.QUEUE),
                 new DeliveryCommand.Rewrite(ReplicasFixture.QUEUE, 1, List.of(rewritten)),
                 new ClientCommand(1, 1, 0, send("b")))) {
-            assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), own)::join)
+            assertThatThrownBy(set(new UUID(7, 7), 1, 1, send("a"), internal)::join)
                     .hasCauseInstanceOf(IllegalArgumentException.class);
         }
         assertThat(stored()).containsExactly("first");
     }
 
     @Test
-    void aRetryIsCalledSafeOnlyIfNoCommandWasApplied() {
+    void retryIsReportedSafeOnlyIfNothingWasApplied() {
         CompletableFuture<Result> applied = CompletableFuture.completedFuture(new Result.Done());
-        CompletableFuture<Result> refused = CompletableFuture.failedFuture(new NoLeaderException("not applied"));
+        CompletableFuture<Result> rejected = CompletableFuture.failedFuture(new NoLeaderException("not applied"));
         CompletableFuture<Result> unknown = CompletableFuture.failedFuture(new OutcomeUnknownException("perhaps"));
 
-        assertThatThrownBy(EngineBatch.answer(List.of(refused, refused))::join)
+        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, rejected))::join)
                 .hasCauseInstanceOf(NoLeaderException.class);
-        assertThatThrownBy(EngineBatch.answer(List.of(refused, applied))::join)
+        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, applied))::join)
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
-        assertThatThrownBy(EngineBatch.answer(List.of(refused, unknown, refused))::join)
+        assertThatThrownBy(EngineBatch.combineResults(List.of(rejected, unknown, rejected))::join)
                 .hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 }

@@ -41,9 +41,9 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class EngineCallbacksTest {
-    private static final Duration USUAL = Duration.ofSeconds(10);
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
-    private final ConditionFactory soon = await().pollInterval(Duration.ofMillis(5));
+    private final ConditionFactory fastAwait = await().pollInterval(Duration.ofMillis(5));
     private final CompletableFuture<Void> disk = new CompletableFuture<>();
     private final List<Role> roles = new CopyOnWriteArrayList<>();
     private RunningReplica replica;
@@ -69,8 +69,8 @@ class EngineCallbacksTest {
                 false,
                 false,
                 List.of());
-        node = ReplicatedNode.over(options, given -> replica = new RunningReplica(given));
-        node.awaitReady(USUAL);
+        node = ReplicatedNode.withBackend(options, nodeOptions -> replica = new RunningReplica(nodeOptions));
+        node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }
 
@@ -91,13 +91,13 @@ class EngineCallbacksTest {
         CoreProbe.environment(replica.core).raftThread().accept(task);
     }
 
-    private void changes(io.raftqueue.Role from, io.raftqueue.Role to) {
+    private void changeRole(io.raftqueue.Role from, io.raftqueue.Role to) {
         onRaftThread(() -> replica.roleChanged(from, to, 1));
     }
 
     @Test
     void aCallbackMayCallAgainAndCloseTheNode() throws InterruptedException {
-        start(USUAL, 0);
+        start(DEFAULT_TIMEOUT, 0);
         onRaftThread(disk::join); // so that the callback is registered before the result arrives
         CompletableFuture<Void> closed = set().thenRun(() -> {
             set().join();
@@ -105,48 +105,48 @@ class EngineCallbacksTest {
         });
         disk.complete(null);
 
-        soon.until(closed::isDone);
+        fastAwait.until(closed::isDone);
         assertThat(closed).isCompleted();
         assertThatThrownBy(set()::join).hasCauseInstanceOf(ClosedException.class);
     }
 
     @Test
-    void aCallEndsAtTheDeadlineThoughTheDiskHangs() throws InterruptedException {
+    void callTimesOutWhileDiskHangs() throws InterruptedException {
         start(Duration.ofMillis(100), 0);
         onRaftThread(disk::join);
         CompletableFuture<byte[]> call = set();
 
-        soon.until(call::isDone);
+        fastAwait.until(call::isDone);
         assertThatThrownBy(call::join).hasCauseInstanceOf(NoLeaderException.class);
         disk.complete(null);
-        node.awaitReady(USUAL);
+        node.awaitReady(DEFAULT_TIMEOUT);
         assertThat(node.queues()).as("the call was reported as not applied").isEmpty();
     }
 
     @Test
-    void aDiskThatIsNearlyFullTakesNoSends() throws InterruptedException {
-        start(USUAL, Long.MAX_VALUE / 2);
-        soon.until(() -> !"".equals(node.status().stats().get("sends_refused")));
+    void nearlyFullDiskRejectsSends() throws InterruptedException {
+        start(DEFAULT_TIMEOUT, Long.MAX_VALUE / 2);
+        fastAwait.until(() -> !"".equals(node.status().stats().get("sends_refused")));
 
         assertThatThrownBy(set()::join).hasCauseInstanceOf(StorageFullException.class);
     }
 
     @Test
     void aRoleListenerMayCallAndCloseTheNode() throws InterruptedException {
-        start(USUAL, 0);
+        start(DEFAULT_TIMEOUT, 0);
         handle.addRoleListener(role -> {
             set().join();
             node.close();
             roles.add(role);
         });
-        changes(LEADER, FOLLOWER);
+        changeRole(LEADER, FOLLOWER);
 
-        soon.until(() -> roles.contains(Role.Follower));
+        fastAwait.until(() -> roles.contains(Role.Follower));
     }
 
     @Test
     void aRoleListenerMayRemoveItself() throws InterruptedException {
-        start(USUAL, 0);
+        start(DEFAULT_TIMEOUT, 0);
         handle.addRoleListener(new RoleChange() {
             @Override
             public void roleChanged(Role role) {
@@ -154,46 +154,46 @@ class EngineCallbacksTest {
             }
         });
         handle.addRoleListener(role -> {}).addRoleListener(roles::add);
-        changes(LEADER, FOLLOWER);
+        changeRole(LEADER, FOLLOWER);
 
-        soon.until(() -> !roles.isEmpty() || node.status().failed());
+        fastAwait.until(() -> !roles.isEmpty() || node.status().failed());
         assertThat(node.status().failed()).isFalse();
     }
 
     /** jgroups-raft reports a candidate as a follower. */
     @Test
-    void aRoleListenerHearsOnlyChangesAndInOrder() throws InterruptedException {
-        start(USUAL, 0);
+    void roleListenerReceivesOnlyChangesInOrder() throws InterruptedException {
+        start(DEFAULT_TIMEOUT, 0);
         handle.addRoleListener(roles::add);
-        changes(LEADER, FOLLOWER);
-        changes(FOLLOWER, CANDIDATE);
-        changes(CANDIDATE, LEADER);
+        changeRole(LEADER, FOLLOWER);
+        changeRole(FOLLOWER, CANDIDATE);
+        changeRole(CANDIDATE, LEADER);
 
-        soon.until(() -> roles.contains(Role.Leader));
+        fastAwait.until(() -> roles.contains(Role.Leader));
         assertThat(roles).containsExactly(Role.Follower, Role.Leader);
     }
 
     /** Otherwise the application would continue leader-only work. */
     @Test
-    void aRoleListenerHearsThatAFailedNodeNoLongerLeads() throws InterruptedException {
-        start(USUAL, 0);
+    void roleListenerIsNotifiedWhenLeaderFails() throws InterruptedException {
+        start(DEFAULT_TIMEOUT, 0);
         handle.addRoleListener(roles::add);
         onRaftThread(() -> {
             throw new IllegalStateException("broken");
         });
 
-        soon.until(() -> roles.contains(Role.Follower));
+        fastAwait.until(() -> roles.contains(Role.Follower));
     }
 
     /** This is how a jgroups-raft application shuts down. */
     @Test
-    void closingTheChannelStopsTheNodeAndEndsItsCalls() throws InterruptedException {
-        start(USUAL, 0);
+    void closingChannelStopsNodeAndFailsCalls() throws InterruptedException {
+        start(DEFAULT_TIMEOUT, 0);
         var waiting = node.queue("empty", PayloadCodec.string()).pollAsync(Duration.ofHours(1));
-        node.awaitReady(USUAL);
+        node.awaitReady(DEFAULT_TIMEOUT);
         handle.channel().close();
 
-        soon.until(waiting::isDone);
+        fastAwait.until(waiting::isDone);
         assertThatThrownBy(waiting::join).hasCauseInstanceOf(NodeFailedException.class);
         assertThat(node.status().notReady()).singleElement().asString().contains("channel");
         assertThat(handle.isLeader()).isFalse();

@@ -41,14 +41,14 @@ class EngineHandleTest {
     }
 
     @Test
-    void theEnginesOwnHandleWorksOnTheLeader() throws Exception {
+    void setAsyncWorksOnLeader() throws Exception {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
             byte[] batch = CommandCodec.encode(new CommandBatch(
                     new UUID(7, 7), 1, 1, List.of(new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")))));
-            byte[] answer =
+            byte[] response =
                     handle(cluster, leader).setAsync(batch, 0, batch.length).get(60, TimeUnit.SECONDS);
-            assertThat(ResultCodec.decode(answer)).hasSize(1).first().isInstanceOf(Result.Sent.class);
+            assertThat(ResultCodec.decode(response)).hasSize(1).first().isInstanceOf(Result.Sent.class);
             assertThat(cluster.depth(cluster.follower())).isEqualTo(1);
             assertThatThrownBy(() -> handle(cluster, cluster.follower())
                             .setAsync(batch, 0, batch.length)
@@ -63,27 +63,27 @@ class EngineHandleTest {
     }
 
     @Test
-    void whatItShowsIsTrue() throws Exception {
+    void handleReportsActualState() throws Exception {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
             cluster.send(leader, "a").join();
-            RaftHandle own = handle(cluster, leader);
+            RaftHandle leaderHandle = handle(cluster, leader);
             for (int i = 1; i <= 3; i++) {
                 RaftHandle handle = handle(cluster, i);
                 await().untilAsserted(() -> {
-                    assertThat(handle.leader()).isEqualTo(own.channel().getAddress());
+                    assertThat(handle.leader()).isEqualTo(leaderHandle.channel().getAddress());
                     assertThat(handle.currentTerm())
-                            .isEqualTo(own.currentTerm())
+                            .isEqualTo(leaderHandle.currentTerm())
                             .isPositive();
                     assertThat(handle.commitIndex())
-                            .isEqualTo(own.commitIndex())
+                            .isEqualTo(leaderHandle.commitIndex())
                             .isPositive();
                 });
                 assertThat(handle.isLeader()).isEqualTo(i == leader);
                 assertThat(handle.raft().members()).containsExactlyInAnyOrder("node01", "node02", "node03");
             }
             var state = new ByteArrayOutputStream();
-            own.stateMachine().writeContentTo(new DataOutputStream(state));
+            leaderHandle.stateMachine().writeContentTo(new DataOutputStream(state));
             var in = new DataInputStream(new ByteArrayInputStream(state.toByteArray()));
             QueueState read = QueueState.restore(in.readNBytes(in.readInt()));
             assertThat(read.appliedIndex()).isPositive();
@@ -92,7 +92,7 @@ class EngineHandleTest {
     }
 
     @Test
-    void aListenerHearsWhoLeads() {
+    void listenerIsNotifiedOfNewLeader() {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
             Queue<Role> roles = new ConcurrentLinkedQueue<>();
@@ -136,7 +136,7 @@ class EngineHandleTest {
     }
 
     @Test
-    void whatIsNotServedIsRefusedByName() {
+    void unsupportedOperationsNameTheAlternative() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RaftHandle handle = handle(cluster, cluster.awaitLeader());
             assertThatThrownBy(handle::snapshot).hasMessageContaining("takes its snapshots itself");

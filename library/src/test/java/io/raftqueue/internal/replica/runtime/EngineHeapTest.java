@@ -24,7 +24,7 @@ class EngineHeapTest {
     private static final int BYTES = 500_000;
 
     @Test
-    void aBatchThatWaitsCountsAsASendDoes(@TempDir Path directory) throws Exception {
+    void pendingBatchCountsTowardHeapBudget(@TempDir Path directory) throws Exception {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(cluster.awaitLeader());
             var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a".repeat(BYTES)));
@@ -34,7 +34,7 @@ class EngineHeapTest {
             try {
                 var unused = replica.unwrap(RaftHandle.class, Runnable::run).setAsync(batch, 0, batch.length);
 
-                assertThat(CoreProbe.heapUnderWay(replica.core)).isGreaterThanOrEqualTo(BYTES);
+                assertThat(CoreProbe.heapInFlight(replica.core)).isGreaterThanOrEqualTo(BYTES);
             } finally {
                 disk.complete(null);
             }

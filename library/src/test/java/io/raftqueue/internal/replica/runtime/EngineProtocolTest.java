@@ -36,7 +36,7 @@ class EngineProtocolTest {
         replica = ReplicasFixture.start(ID, directory, new Begin.Standalone(), address, List.of());
         handle = replica.unwrap(RaftHandle.class, Runnable::run);
         var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a"));
-        replica.submit(send, ReplicasFixture.in(Duration.ofSeconds(30))).join();
+        replica.submit(send, ReplicasFixture.deadlineIn(Duration.ofSeconds(30))).join();
     }
 
     @AfterEach
@@ -51,7 +51,7 @@ class EngineProtocolTest {
     }
 
     @Test
-    void startingItAgainMakesNoSecondRaftThread() {
+    void secondStartCreatesNoRaftThread() {
         long before = raftThreads();
 
         assertThatThrownBy(handle.raft()::start).hasMessageContaining("starts once");
@@ -60,7 +60,7 @@ class EngineProtocolTest {
     }
 
     @Test
-    void aTermThatIsSetDoesNotKeepTheNodeFromStarting() {
+    void settingTermIsRejectedAndNodeRestarts() {
         assertThatThrownBy(() -> handle.raft().currentTerm(Long.MAX_VALUE)).hasMessageContaining("elections");
         replica.close();
 
@@ -68,7 +68,7 @@ class EngineProtocolTest {
     }
 
     @Test
-    void whatWouldChangeItsPlaceInTheClusterIsRefused() {
+    void consensusStateChangesAreRejected() {
         RAFT raft = handle.raft();
         Address self = handle.channel().getAddress();
         List<ThrowingCallable> changes = List.of(
@@ -88,7 +88,7 @@ class EngineProtocolTest {
     }
 
     @Test
-    void whatItShowsIsTrue() {
+    void protocolReportsActualState() {
         RAFT raft = handle.raft();
         raft.enableLogCache();
 

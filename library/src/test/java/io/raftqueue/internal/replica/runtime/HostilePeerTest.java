@@ -12,13 +12,13 @@ import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.Frames;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerMessage;
-import io.raftqueue.internal.net.PeerMessage.AdminAnswer;
+import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Consensus;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Forward;
-import io.raftqueue.internal.net.PeerMessage.ForwardRefused;
+import io.raftqueue.internal.net.PeerMessage.ForwardRejected;
 import io.raftqueue.internal.net.PeerMessage.Hello;
-import io.raftqueue.internal.net.PeerMessage.HelloAnswer;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
@@ -65,7 +65,7 @@ class HostilePeerTest {
         };
     }
 
-    private UUID somebody() {
+    private UUID randomIncarnation() {
         int i = random.nextInt(members.size() + 2);
         return i < members.size() ? members.get(i) : new UUID(4, i);
     }
@@ -73,7 +73,8 @@ class HostilePeerTest {
     private RaftMessage raftMessage() {
         byte[] payload = random.nextBoolean()
                 ? InternalEntryCodec.encode(new Configuration(
-                        cluster, List.of(new Member("ghost", somebody(), "localhost:1", "", random.nextBoolean()))))
+                        cluster,
+                        List.of(new Member("ghost", randomIncarnation(), "localhost:1", "", random.nextBoolean()))))
                 : new byte[random.nextInt(20)];
         long prev = number();
         Entry entry = new Entry(prev + 1, number(), random.nextBoolean(), number(), payload);
@@ -85,7 +86,7 @@ class HostilePeerTest {
             case 4 -> new RaftMessage.AppendRequest(number(), prev, number(), number(), number(), List.of());
             case 5 -> new RaftMessage.AppendRequest(number(), prev, number(), number(), number(), List.of(entry));
             case 6 -> new RaftMessage.AppendResponse(number(), number(), number());
-            case 7 -> new RaftMessage.AppendRefused(number(), number(), number(), number());
+            case 7 -> new RaftMessage.AppendRejected(number(), number(), number(), number());
             case 8 -> new RaftMessage.Heartbeat(number(), number(), number(), number());
             case 9 -> new RaftMessage.HeartbeatResponse(number(), number(), number(), number());
             case 10 -> new RaftMessage.TimeoutNow(number());
@@ -96,13 +97,13 @@ class HostilePeerTest {
     private PeerMessage message(UUID from, UUID to) {
         return switch (random.nextInt(12)) {
             case 0 -> new Forward(number(), number(), new byte[random.nextInt(50)]);
-            case 1 -> new ForwardRefused(number(), number());
+            case 1 -> new ForwardRejected(number(), number());
             case 2 -> new SnapshotChunk(number(), number(), number(), number(), random.nextBoolean(), new byte[9]);
             case 3 -> new SnapshotProgress(number(), number(), random.nextBoolean());
             case 4 -> new Hello("localhost:1");
             case 5 ->
-                new HelloAnswer("ghost", "localhost:1", "", cluster, true, "node01", "localhost:1", "localhost:1");
-            case 6 -> new AdminAnswer(number(), AdminAnswer.Outcome.CONFLICT, "go away");
+                new HelloResponse("ghost", "localhost:1", "", cluster, true, "node01", "localhost:1", "localhost:1");
+            case 6 -> new AdminResponse(number(), AdminResponse.Outcome.CONFLICT, "go away");
             case 7 -> new Presence(random.nextBoolean());
             case 8 ->
                 new InitialConfiguration(InternalEntryCodec.encode(
@@ -118,7 +119,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void stopsNobodyAndDeposesNobody() throws IOException {
+    void hostileMessagesStopNoNodeAndDeposeNoLeader() throws IOException {
         try (var replicas = new ReplicasFixture(directory, 3)) {
             int leader = replicas.awaitLeader();
             for (int i = 1; i <= 3; i++) {
@@ -140,14 +141,14 @@ class HostilePeerTest {
                     OutputStream out = socket.getOutputStream();
                     out.write(Frames.greeting(random.nextLong()));
                     for (int i = 0; i < 100; i++, sent++) {
-                        UUID from = somebody();
+                        UUID from = randomIncarnation();
                         UUID target = members.get(to - 1);
                         write(
                                 out,
                                 PeerCodec.encode(new Envelope(
                                         cluster, from, "ghost", "localhost:1", target, message(from, target))));
                     }
-                } catch (IOException refused) {
+                } catch (IOException rejected) {
                     // The node closed the connection after an invalid message.
                 }
             }

@@ -27,11 +27,11 @@ class NearlyFullDiskTest {
     private static final long DEADLINE = Duration.ofSeconds(20).toNanos();
 
     @Test
-    void allSendsAreRefused(@TempDir Path directory) {
+    void allSendsAreRejected(@TempDir Path directory) {
         assumeThat(directory.toFile().getUsableSpace())
                 .as("an empty disk is never nearly full")
                 .isLessThan(directory.toFile().getTotalSpace() / 100 * 98);
-        List<String> told = new CopyOnWriteArrayList<>();
+        List<String> problems = new CopyOnWriteArrayList<>();
         var options = new NodeOptions(
                 "node01",
                 directory,
@@ -47,8 +47,8 @@ class NearlyFullDiskTest {
                 false,
                 List.of(new NodeListener() {
                     @Override
-                    public void diskTrouble(String what) {
-                        told.add(what);
+                    public void diskTrouble(String description) {
+                        problems.add(description);
                     }
                 }));
         var body = new MessageBody(new byte[9], "text/plain", Map.of(), 1, null);
@@ -56,8 +56,8 @@ class NearlyFullDiskTest {
         List<Command> sends = List.of(
                 new Command.Send("q", body),
                 new Command.SendAll("q", List.of(body)),
-                new SendingCommand.SendEach("q", List.of(new SendingCommand.Sending(body, -1, -1))),
-                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.To("q", body))));
+                new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(body, -1, -1))),
+                new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.TargetedSend("q", body))));
         try (Replica replica = Replica.start(options)) {
             assertThat(replica.submit(new Command.Purge("q"), System.nanoTime() + DEADLINE))
                     .succeedsWithin(Duration.ofSeconds(20));
@@ -68,7 +68,7 @@ class NearlyFullDiskTest {
                             .withThrowableThat()
                             .withCauseInstanceOf(StorageFullException.class)
                             .withMessageContaining("not stored: nearly full disks: node01;"));
-            await().untilAsserted(() -> assertThat(told)
+            await().untilAsserted(() -> assertThat(problems)
                     .singleElement()
                     .asString()
                     .contains("while the leader or a majority has too little"));

@@ -90,7 +90,7 @@ class PeerPortTest {
 
     @Test
     @Tag("slow")
-    void strangersThatGreetAreBoundedToo() throws IOException {
+    void greetedNonMemberConnectionsAreBounded() throws IOException {
         List<Socket> greeted = new ArrayList<>();
         try (var cluster = new ReplicasFixture(directory, 3)) {
             int leader = cluster.awaitLeader();
@@ -110,22 +110,22 @@ class PeerPortTest {
     }
 
     @Test
-    void whatIsNoMessageOfAMemberEndsItsConnectionAndHarmsNobody() throws IOException {
+    void invalidInputOnlyClosesItsConnection() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             Random random = new Random(7);
             byte[] noise = new byte[1 << 16];
             random.nextBytes(noise);
             byte[] oversized = ByteBuffer.allocate(8).putInt(Integer.MAX_VALUE).array();
-            UUID stranger = new UUID(1, 1);
+            UUID nonMember = new UUID(1, 1);
             List<byte[]> hostile = List.of(
                     "GET / HTTP/1.1\r\n\r\n".getBytes(),
                     noise,
-                    greeted(oversized),
-                    greeted(frame(noise)),
-                    greeted(frame(PeerCodec.encode(
-                            new Envelope(null, stranger, "x", "not an address", null, new Hello("a:1"))))),
-                    greeted(frame(PeerCodec.encode(new Envelope(
-                            null, stranger, "x", "a:1", null, new Admin(0, Admin.Kind.JOIN, "x", "", false, 1))))));
+                    withGreeting(oversized),
+                    withGreeting(frame(noise)),
+                    withGreeting(frame(PeerCodec.encode(
+                            new Envelope(null, nonMember, "x", "not an address", null, new Hello("a:1"))))),
+                    withGreeting(frame(PeerCodec.encode(new Envelope(
+                            null, nonMember, "x", "a:1", null, new Admin(0, Admin.Kind.JOIN, "x", "", false, 1))))));
             for (byte[] bytes : hostile) {
                 try (Socket socket = dial(cluster, 1)) {
                     socket.getOutputStream().write(bytes);
@@ -139,35 +139,35 @@ class PeerPortTest {
 
     /** Responses quote these values and must still fit in a message. */
     @Test
-    void namesAndAddressesWithoutEndHarmNobody() throws IOException {
-        String longest = "x".repeat(65_535);
+    void oversizedNamesAndAddressesAreHarmless() throws IOException {
+        String maxLengthName = "x".repeat(65_535);
         try (var cluster = new ReplicasFixture(directory, 1)) {
-            UUID own = CoreProbe.environment(cluster.replica(1).core).self().incarnation();
+            UUID self = CoreProbe.environment(cluster.replica(1).core).self().incarnation();
             UUID clusterId =
                     CoreProbe.membership(cluster.replica(1).core).cluster().id();
-            UUID stranger = new UUID(3, 1);
+            UUID nonMember = new UUID(3, 1);
             String address = "y".repeat(65_000) + ":1";
             List<Envelope> hostile = List.of(
-                    new Envelope(clusterId, stranger, longest, "localhost:1", own, new Presence(false)),
-                    new Envelope(null, own, longest, "localhost:1", null, new Hello("localhost:1")),
-                    new Envelope(null, stranger, "x", address, null, new Hello(address)),
+                    new Envelope(clusterId, nonMember, maxLengthName, "localhost:1", self, new Presence(false)),
+                    new Envelope(null, self, maxLengthName, "localhost:1", null, new Hello("localhost:1")),
+                    new Envelope(null, nonMember, "x", address, null, new Hello(address)),
                     new Envelope(
                             null,
-                            stranger,
+                            nonMember,
                             "x",
                             "localhost:1",
                             null,
-                            new Admin(1, Admin.Kind.REMOVE, longest, "", false, 5_000)),
+                            new Admin(1, Admin.Kind.REMOVE, maxLengthName, "", false, 5_000)),
                     new Envelope(
                             null,
-                            stranger,
+                            nonMember,
                             "x",
                             "localhost:1",
                             null,
                             new Admin(2, Admin.Kind.JOIN, "x", address, false, 1)));
             for (Envelope envelope : hostile) {
                 try (Socket socket = dial(cluster, 1)) {
-                    socket.getOutputStream().write(greeted(frame(PeerCodec.encode(envelope))));
+                    socket.getOutputStream().write(withGreeting(frame(PeerCodec.encode(envelope))));
                     socket.getOutputStream().write(frame(PeerCodec.encode(envelope)));
                     cluster.send(1, "harmed nobody").join();
                 }
@@ -178,7 +178,7 @@ class PeerPortTest {
 
     /** Any peer can discover the members' identities and claim to be one of them. */
     @Test
-    void noMessageOfAStrangerEndsTheTerms() throws IOException {
+    void nonMemberCannotChangeTerm() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 3)) {
             long term = term(cluster, cluster.awaitLeader());
             UUID clusterId =
@@ -198,7 +198,7 @@ class PeerPortTest {
                             var message = new PeerMessage.Consensus(inner);
                             try (Socket socket = dial(cluster, i)) {
                                 socket.getOutputStream()
-                                        .write(greeted(frame(PeerCodec.encode(new Envelope(
+                                        .write(withGreeting(frame(PeerCodec.encode(new Envelope(
                                                 clusterId, sender, "node0" + i, "localhost:1", to, message)))));
                             }
                         }
@@ -217,18 +217,18 @@ class PeerPortTest {
     }
 
     @Test
-    void strangersWithManyAddressesAreAnsweredWithinBounds() throws IOException {
+    void linksToNonMembersAreBounded() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 1);
                 Socket socket = dial(cluster, 1)) {
             socket.getOutputStream().write(Frames.greeting(1));
             for (int i = 1; i <= 2_000; i++) {
-                UUID stranger = new UUID(2, i);
+                UUID nonMember = new UUID(2, i);
                 socket.getOutputStream()
                         .write(frame(PeerCodec.encode(new Envelope(
-                                null, stranger, "x", "127.0.0.1:" + i, null, new Hello("localhost:" + i)))));
+                                null, nonMember, "x", "127.0.0.1:" + i, null, new Hello("localhost:" + i)))));
                 socket.getOutputStream()
                         .write(frame(PeerCodec.encode(new Envelope(
-                                new UUID(9, 9), stranger, "x", "127.0.0.1:" + i, stranger, new Presence(false)))));
+                                new UUID(9, 9), nonMember, "x", "127.0.0.1:" + i, nonMember, new Presence(false)))));
             }
             cluster.send(1, "goes on").join();
             long links = Thread.getAllStackTraces().keySet().stream()
@@ -239,7 +239,7 @@ class PeerPortTest {
         }
     }
 
-    private static byte[] greeted(byte[] bytes) {
+    private static byte[] withGreeting(byte[] bytes) {
         return ByteBuffer.allocate(Frames.greeting(1).length + bytes.length)
                 .put(Frames.greeting(1))
                 .put(bytes)

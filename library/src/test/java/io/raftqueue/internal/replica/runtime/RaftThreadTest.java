@@ -57,13 +57,13 @@ class RaftThreadTest implements BatchProcessor {
 
     @Override
     public void tick() {
-        alone(ticks::incrementAndGet);
+        runExclusively(ticks::incrementAndGet);
         tickTimes.add(sample.nanos());
     }
 
     @Override
     public void endOfBatch() {
-        alone(batches::incrementAndGet);
+        runExclusively(batches::incrementAndGet);
         disk.run();
     }
 
@@ -72,7 +72,7 @@ class RaftThreadTest implements BatchProcessor {
         return batches.get() % 3 * 20_000L;
     }
 
-    private void alone(Runnable work) {
+    private void runExclusively(Runnable work) {
         overlaps.addAndGet(inside.getAndIncrement());
         for (int i = 0; i < 200; i++) {
             Thread.onSpinWait();
@@ -82,7 +82,7 @@ class RaftThreadTest implements BatchProcessor {
     }
 
     /** Runs the task inline on the calling thread, retrying until the Raft thread is idle. */
-    private void asStandIn(Runnable task) {
+    private void runInline(Runnable task) {
         Thread caller = Thread.currentThread();
         var ran = new AtomicBoolean();
         while (!ran.get()) {
@@ -108,34 +108,34 @@ class RaftThreadTest implements BatchProcessor {
         seen.stream()
                 .map(ofReader -> CompletableFuture.runAsync(
                         () -> all.forEach(i -> {
-                            raft.executeForPeer(() -> alone(() -> ofReader.add(i)), 1, i % 5 != 0);
+                            raft.executeForPeer(() -> runExclusively(() -> ofReader.add(i)), 1, i % 5 != 0);
                             if (i % 50 == 0) {
-                                asStandIn(() -> alone(() -> {}));
+                                runInline(() -> runExclusively(() -> {}));
                             }
                         }),
                         task -> new Thread(task).start()))
                 .toList()
                 .forEach(CompletableFuture::join);
-        asStandIn(() -> {});
+        runInline(() -> {});
 
         assertThat(overlaps).hasValue(0);
         assertThat(seen).containsOnly(all);
     }
 
     @Test
-    void theThreadGoesOnAfterAStandInThatTookLongerThanItsSleep() {
-        asStandIn(() -> await().pollDelay(Duration.ofMillis(50)).until(() -> true));
+    void threadResumesAfterLongInlineBatch() {
+        runInline(() -> await().pollDelay(Duration.ofMillis(50)).until(() -> true));
         int before = ticks.get();
 
         await().until(() -> ticks.get() > before + 1);
     }
 
     @Test
-    void afterAFailureOfAStandInNothingRuns() {
+    void nothingRunsAfterInlineFailure() {
         var broken = new IllegalStateException("the disk");
         var before = new AtomicInteger();
         var ran = new AtomicBoolean();
-        asStandIn(() -> {
+        runInline(() -> {
             before.set(batches.get());
             throw broken;
         });
@@ -151,9 +151,9 @@ class RaftThreadTest implements BatchProcessor {
      * read.
      */
     @Test
-    void afterASlowBatchAStandInMayReadBeforeTimeoutsAreChecked() {
+    void readerCatchesUpAfterSlowInlineBatchBeforeTick() {
         var endedAt = new AtomicLong();
-        asStandIn(() -> disk = () -> {
+        runInline(() -> disk = () -> {
             disk = () -> {};
             await().pollDelay(Duration.ofMillis(500)).until(() -> true);
             tickTimes.clear();
@@ -166,7 +166,7 @@ class RaftThreadTest implements BatchProcessor {
 
     /** A task can block on the disk too, for example to persist a vote, while the leader's heartbeats queue up. */
     @Test
-    void whatCameDuringASlowTaskRunsBeforeTimeoutsAreChecked() {
+    void tasksQueuedDuringSlowTaskRunBeforeTick() {
         var ticksBetween = new CompletableFuture<Integer>();
         raft.execute(
                 () -> {
@@ -181,10 +181,10 @@ class RaftThreadTest implements BatchProcessor {
 
     /** The caller of {@code stop} closes the log next. */
     @Test
-    void stopWaitsForAStandIn() throws InterruptedException {
+    void stopWaitsForInlineBatch() throws InterruptedException {
         var stopper = new Thread(raft::stop);
         var waited = new AtomicBoolean();
-        asStandIn(() -> {
+        runInline(() -> {
             stopper.start();
             await().during(Duration.ofMillis(200)).until(stopper::isAlive);
             waited.set(true);

@@ -10,7 +10,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.CoreProbe;
-import io.raftqueue.internal.replica.LoneCore;
+import io.raftqueue.internal.replica.IsolatedCore;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FreePorts;
@@ -26,26 +26,26 @@ import org.junit.jupiter.api.Timeout;
 class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
 
-    private final ReplicaFacade core = new ReplicaFacade(new LoneCore().environment(new Begin.Join("app1:3001")));
+    private final ReplicaFacade core = new ReplicaFacade(new IsolatedCore().environment(new Begin.Join("app1:3001")));
     private final RaftThread raft = new RaftThread(failure -> {});
 
     /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test
-    void aLeaderIsNotLostWhileItHasAConnectionOnWhichItHasOnlyGreeted() throws IOException {
+    void leaderIsNotLostWhileGreetedConnectionRemains() throws IOException {
         var network = new ReplicaNetwork(raft, new HostPort("localhost", FreePorts.one()), null, null);
         var plain = new HostPort("app1", 40_001);
         var secure = new HostPort("app1", 40_002);
         network.deliverTo(core.inbox());
         raft.start("node02", this);
         try {
-            network.greeted(plain, PROCESS);
-            network.received(plain, firstEntries(), false);
-            network.greeted(secure, PROCESS);
+            network.onGreeting(plain, PROCESS);
+            network.onFrame(plain, firstEntries(), false);
+            network.onGreeting(secure, PROCESS);
 
-            network.ended(plain);
-            assertThat(leader()).isEqualTo(LoneCore.LEADER);
+            network.onClosed(plain);
+            assertThat(leader()).isEqualTo(IsolatedCore.LEADER);
 
-            network.ended(secure);
+            network.onClosed(secure);
             assertThat(leader()).isNull();
         } finally {
             raft.stop();
@@ -54,11 +54,12 @@ class ReplicaNetworkTest implements BatchProcessor {
     }
 
     private static byte[] firstEntries() {
-        var entries = new AppendRequest(1, 0, 0, 2, 0, List.of(LoneCore.configuration(1, false), LoneCore.voters(2)));
-        var message =
-                new PeerMessage.Consensus(new Envelope(LoneCore.CLUSTER, LoneCore.LEADER, LoneCore.SELF, entries));
+        var entries =
+                new AppendRequest(1, 0, 0, 2, 0, List.of(IsolatedCore.configuration(1, false), IsolatedCore.voters(2)));
+        var message = new PeerMessage.Consensus(
+                new Envelope(IsolatedCore.CLUSTER, IsolatedCore.LEADER, IsolatedCore.SELF, entries));
         return PeerCodec.encode(new PeerMessage.Envelope(
-                LoneCore.CLUSTER, LoneCore.LEADER, "node01", "app1:3001", LoneCore.SELF, message));
+                IsolatedCore.CLUSTER, IsolatedCore.LEADER, "node01", "app1:3001", IsolatedCore.SELF, message));
     }
 
     private UUID leader() {

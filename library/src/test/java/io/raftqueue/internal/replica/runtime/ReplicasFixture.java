@@ -8,7 +8,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.Role;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.QueueFigures;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.simulation.FreePorts;
@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 /** A static cluster of replicas in this JVM, without the node layer above them. Sockets, disks and threads are real. */
 public final class ReplicasFixture implements AutoCloseable {
     public static final String QUEUE = "orders";
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final List<String> members = new ArrayList<>();
@@ -50,7 +50,7 @@ public final class ReplicasFixture implements AutoCloseable {
         return new MessageBody(text.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), 0, null);
     }
 
-    public static long in(Duration time) {
+    public static long deadlineIn(Duration time) {
         return System.nanoTime() + time.toNanos();
     }
 
@@ -100,7 +100,7 @@ public final class ReplicasFixture implements AutoCloseable {
     }
 
     CompletableFuture<Result> send(int i, String text, Duration deadline) {
-        return replica(i).submit(new Command.Send(QUEUE, body(text)), in(deadline));
+        return replica(i).submit(new Command.Send(QUEUE, body(text)), deadlineIn(deadline));
     }
 
     CompletableFuture<Result> send(int i, String text) {
@@ -108,9 +108,10 @@ public final class ReplicasFixture implements AutoCloseable {
     }
 
     /** Takes messages and returns their payloads. */
-    List<String> take(int i, int most) {
-        Result result =
-                replica(i).submit(new Command.Take(QUEUE, most), in(PATIENCE)).join();
+    List<String> take(int i, int max) {
+        Result result = replica(i)
+                .submit(new Command.Take(QUEUE, max), deadlineIn(TIMEOUT))
+                .join();
         List<String> texts = new ArrayList<>();
         if (result instanceof Result.Taken taken) {
             for (long id = taken.firstId(); id < taken.firstId() + taken.count(); id++) {
@@ -123,9 +124,9 @@ public final class ReplicasFixture implements AutoCloseable {
 
     /** Returns the queue depth, read linearizably. */
     long depth(int i) {
-        replica(i).readBarrier(in(PATIENCE)).join();
-        QueueFigures figures = replica(i).figures(QUEUE);
-        return figures == null ? 0 : figures.depth();
+        replica(i).readBarrier(deadlineIn(TIMEOUT)).join();
+        ReplicatedQueueStats stats = replica(i).queueStats(QUEUE);
+        return stats == null ? 0 : stats.depth();
     }
 
     public void kill(int i) {
@@ -140,7 +141,7 @@ public final class ReplicasFixture implements AutoCloseable {
 
     /** Waits for a leader that a majority of the running replicas agrees on, and returns its number. */
     public int awaitLeader() {
-        return await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(this::leader, i -> i > 0);
+        return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(this::leader, i -> i > 0);
     }
 
     /** Returns the number of a running follower. */

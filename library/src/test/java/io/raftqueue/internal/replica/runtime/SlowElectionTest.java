@@ -45,10 +45,10 @@ class SlowElectionTest {
 
     @Test
     @Tag("slow")
-    void noDelayEndsEarlyThroughARestart() {
+    void restartDoesNotShortenDelay() {
         long sentAt;
         try (var replica = start()) {
-            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
+            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), DELAY.toMillis(), -1);
             sentAt = System.nanoTime();
             submit(replica, new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending)));
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
@@ -62,7 +62,7 @@ class SlowElectionTest {
     }
 
     private static Result submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)))
+        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
                 .join();
     }
 }

@@ -25,43 +25,43 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class StalledLeaderTest {
     private static final Duration STALL = Duration.ofSeconds(5);
-    private static final Duration LIFE = Duration.ofSeconds(4);
+    private static final Duration TTL = Duration.ofSeconds(4);
 
     @Test
     @Tag("slow")
-    void aMessageThatIsSentAtTheEndOfAStallHasItsWholeTimeToLive(@TempDir Path directory) {
-        outlivesTheStall(directory, StalledLeaderTest::submit);
+    void messageSentAtEndOfStallGetsFullTtl(@TempDir Path directory) {
+        assertSurvivesStall(directory, StalledLeaderTest::submit);
     }
 
     @Test
     @Tag("slow")
-    void soHasOneThatComesByTheHandleOfTheEngine(@TempDir Path directory) {
-        outlivesTheStall(
+    void messageSentThroughRaftHandleGetsFullTtl(@TempDir Path directory) {
+        assertSurvivesStall(
                 directory,
                 (replica, send) ->
                         replica.append(CommandCodec.encode(new CommandBatch(new UUID(7, 7), 1, 1, List.of(send)))));
     }
 
-    private static void outlivesTheStall(
-            Path directory, BiFunction<RunningReplica, Command, CompletableFuture<?>> way) {
+    private static void assertSurvivesStall(
+            Path directory, BiFunction<RunningReplica, Command, CompletableFuture<?>> submitter) {
         String address = ReplicasFixture.freeAddresses(1).get(0);
         try (var replica = ReplicasFixture.start("node01", directory, new Begin.Standalone(), address, List.of())) {
             submit(replica, new Command.Send("other", ReplicasFixture.body("first")))
                     .join();
             await().until(() -> CoreProbe.clockNote(replica.core) != null);
-            var sending = new SendingCommand.Sending(ReplicasFixture.body("a"), -1, LIFE.toMillis());
+            var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, TTL.toMillis());
             var send = new SendingCommand.SendEach(ReplicasFixture.QUEUE, List.of(sending));
             var disk = new CompletableFuture<Void>();
             var sent = new CompletableFuture<CompletableFuture<?>>();
             // Submit from the Raft thread, so that the stall and the send are tasks of one batch.
             CoreProbe.environment(replica.core).raftThread().accept(() -> {
                 CoreProbe.environment(replica.core).raftThread().accept(disk::join);
-                sent.complete(way.apply(replica, send));
+                sent.complete(submitter.apply(replica, send));
             });
             await().pollDelay(STALL).until(sent::isDone);
             disk.complete(null);
             sent.join().join();
-            await().until(() -> replica.figures(ReplicasFixture.QUEUE) != null);
+            await().until(() -> replica.queueStats(ReplicasFixture.QUEUE) != null);
 
             Result taken =
                     submit(replica, new Command.Take(ReplicasFixture.QUEUE, 1)).join();
@@ -71,6 +71,6 @@ class StalledLeaderTest {
     }
 
     private static CompletableFuture<Result> submit(Replica replica, Command command) {
-        return replica.submit(command, ReplicasFixture.in(Duration.ofMinutes(1)));
+        return replica.submit(command, ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
     }
 }

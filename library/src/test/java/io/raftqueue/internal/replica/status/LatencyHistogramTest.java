@@ -13,27 +13,27 @@ class LatencyHistogramTest {
     private long now = Long.MAX_VALUE - SECOND; // nanoTime has an arbitrary origin
 
     @Test
-    void sharesOfWhatWasRecordedAreTrueWithinAnEighth() {
-        assertThat(histogram.millis(0.99, now)).as("not known").isNaN();
+    void percentilesAreAccurateWithinAnEighth() {
+        assertThat(histogram.quantileMillis(0.99, now)).as("not known").isNaN();
         for (int i = 1; i <= 1_000; i++) {
             histogram.record(i * 1_000_000L, now);
         }
-        assertThat(histogram.millis(0.5, now)).isCloseTo(500, Percentage.withPercentage(13));
-        assertThat(histogram.millis(0.99, now)).isCloseTo(990, Percentage.withPercentage(13));
-        assertThat(histogram.millis(1, now)).isBetween(1_000.0, 1_130.0);
+        assertThat(histogram.quantileMillis(0.5, now)).isCloseTo(500, Percentage.withPercentage(13));
+        assertThat(histogram.quantileMillis(0.99, now)).isCloseTo(990, Percentage.withPercentage(13));
+        assertThat(histogram.quantileMillis(1, now)).isBetween(1_000.0, 1_130.0);
     }
 
     @Test
-    void anyNumberIsTaken() {
+    void extremeValuesAreAccepted() {
         for (long nanos : new long[] {Long.MIN_VALUE, -1, 0, 1, 7, 8, Long.MAX_VALUE}) {
             histogram.record(nanos, now);
         }
-        assertThat(histogram.millis(0.5, now)).isLessThan(1);
-        assertThat(histogram.millis(1, now)).isGreaterThan(1_000);
+        assertThat(histogram.quantileMillis(0.5, now)).isLessThan(1);
+        assertThat(histogram.quantileMillis(1, now)).isGreaterThan(1_000);
     }
 
     @Test
-    void whatWasCountedSinceTheStartNeverFades() {
+    void cumulativeCountsNeverDecay() {
         for (int i = 0; i < 20_000; i++) {
             histogram.record(i % 2 == 0 ? 1_000_000 : 60_000_000_000L, now); // exactly one millisecond, or a minute
         }
@@ -47,16 +47,16 @@ class LatencyHistogramTest {
     }
 
     @Test
-    void whatIsOlderThanTwoMinutesCountsNoMoreHoweverLittleCameSince() {
+    void samplesOlderThanTwoMinutesExpire() {
         histogram.record(SECOND, now);
         now += 50 * SECOND;
-        assertThat(histogram.millis(1, now)).isGreaterThan(900);
+        assertThat(histogram.quantileMillis(1, now)).isGreaterThan(900);
         now += 20 * SECOND;
         histogram.record(SECOND / 1_000, now);
-        assertThat(histogram.millis(1, now)).isGreaterThan(900);
+        assertThat(histogram.quantileMillis(1, now)).isGreaterThan(900);
         now += 51 * SECOND;
-        assertThat(histogram.millis(1, now)).isBetween(1.0, 2.0);
+        assertThat(histogram.quantileMillis(1, now)).isBetween(1.0, 2.0);
         now += 3_600 * SECOND;
-        assertThat(histogram.millis(1, now)).isNaN();
+        assertThat(histogram.quantileMillis(1, now)).isNaN();
     }
 }

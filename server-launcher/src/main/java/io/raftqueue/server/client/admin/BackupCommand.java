@@ -2,11 +2,11 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.internal.log.DamagedBackupException;
+import io.raftqueue.internal.log.CorruptBackupException;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -46,20 +46,21 @@ import picocli.CommandLine.Parameters;
         })
 public final class BackupCommand implements Callable<Integer> {
     /** The extra time for the first byte, because the node writes a snapshot first. */
-    private static final Duration FIRST = Duration.ofMinutes(5);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
 
-    private static final int TRIES = 3;
-    private static final String GIVE_A_NODE = "set --server to the HTTP address of a RaftQueue node";
-    private static final DateTimeFormatter NAME = DateTimeFormatter.ofPattern("'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
+    private static final int MAX_ATTEMPTS = 3;
+    private static final String WRONG_SERVER_REMEDY = "set --server to the HTTP address of a RaftQueue node";
+    private static final DateTimeFormatter NAME_FORMAT = DateTimeFormatter.ofPattern(
+                    "'raftqueue-'yyyyMMdd'T'HHmmss'Z.backup'")
             .withZone(ZoneOffset.UTC);
-    private static final String NAMES = "raftqueue-[0-9]{8}T[0-9]{6}Z\\.backup";
+    private static final String NAME_PATTERN = "raftqueue-[0-9]{8}T[0-9]{6}Z\\.backup";
 
     @Parameters(
             arity = "0..1",
             paramLabel = "FILE|DIR|-",
             description = "Output file, a directory (for a timestamped file), or - for stdout. Default: the "
                     + "current directory.")
-    private String place = ".";
+    private String destination = ".";
 
     @Option(
             names = "--keep",
@@ -72,30 +73,32 @@ public final class BackupCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
-        boolean named = place.equals("-") || !Files.isDirectory(Path.of(Given.atHome(place)));
+        boolean named = destination.equals("-") || !Files.isDirectory(Path.of(OptionValue.expandHome(destination)));
         if (keep != null && (named || keep < 1)) {
             throw CommandFailure.usage("--keep=" + keep
                     + (named ? " needs a directory for timestamped backups" : " is invalid: use 1 or more"));
         }
         ClusterClient client = options.connect();
-        if (place.equals("-")) {
+        if (destination.equals("-")) {
             toStdout(client);
             return 0;
         }
-        Path given = Path.of(Given.atHome(place));
-        Path file = named ? given : given.resolve(NAME.format(Instant.now())).normalize();
+        Path target = Path.of(OptionValue.expandHome(destination));
+        Path file = named
+                ? target
+                : target.resolve(NAME_FORMAT.format(Instant.now())).normalize();
         if (!named) {
-            BackupFile.deleteCutOff(given, NAMES); // first, because the new backup needs the space
+            BackupFile.deleteAbandoned(target, NAME_PATTERN); // first, because the new backup needs the space
         }
         print(file, toFile(client, file));
         if (keep != null) {
-            deleteOlder(given, file, keep - 1);
+            deleteOlder(target, file, keep - 1);
         }
         return 0;
     }
 
     private static InputStream stream(ClusterClient client) throws InterruptedException {
-        return client.get("/backup").waiting(FIRST).stream();
+        return client.get("/backup").extendTimeout(SNAPSHOT_TIMEOUT).stream();
     }
 
     private static BackupReader.Content toFile(ClusterClient client, Path file)
@@ -103,7 +106,7 @@ public final class BackupCommand implements Callable<Integer> {
         try (BackupFile backup = BackupFile.create(file)) {
             fetch(client, backup);
             return backup.publish();
-        } catch (DamagedBackupException e) {
+        } catch (CorruptBackupException e) {
             throw CommandFailure.runtime("the written file is not a complete backup (" + e.getMessage()
                     + ") and was deleted: check the disk of " + file + ", and run this again");
         }
@@ -111,25 +114,25 @@ public final class BackupCommand implements Callable<Integer> {
 
     /** Fails over to the next server if a node dies mid-transfer, or a server is not a node. */
     private static void fetch(ClusterClient client, BackupFile backup) throws InterruptedException {
-        for (int tries = 1; ; tries++) {
+        for (int attempts = 1; ; attempts++) {
             try (InputStream stream = stream(client)) {
                 backup.write(stream);
                 return;
             } catch (IOException e) {
-                if (tries == TRIES) {
-                    throw e instanceof DamagedBackupException ? noBackup(client, e) : cutOff(client, e);
+                if (attempts == MAX_ATTEMPTS) {
+                    throw e instanceof CorruptBackupException ? invalidBackup(client, e) : truncated(client, e);
                 }
-                client.passOver(client.server());
+                client.failOverFrom(client.server());
             }
         }
     }
 
-    private static CommandFailure noBackup(ClusterClient client, IOException e) {
+    private static CommandFailure invalidBackup(ClusterClient client, IOException e) {
         return CommandFailure.runtime("the response from " + client.server() + " is not a complete backup ("
-                + e.getMessage() + ") and was discarded: " + GIVE_A_NODE);
+                + e.getMessage() + ") and was discarded: " + WRONG_SERVER_REMEDY);
     }
 
-    private static CommandFailure cutOff(ClusterClient client, IOException e) {
+    private static CommandFailure truncated(ClusterClient client, IOException e) {
         return CommandFailure.runtime("the backup was cut off by " + client.server() + " (" + CommandFailure.oneLine(e)
                 + ") and was discarded: run this again, and list all nodes in --server to allow failover");
     }
@@ -140,20 +143,20 @@ public final class BackupCommand implements Callable<Integer> {
                 OutputStream out = new FileOutputStream(FileDescriptor.out)) {
             BackupFile.copy(stream, out::write);
         } catch (IOException e) {
-            String cure = e instanceof DamagedBackupException ? GIVE_A_NODE : "run this again";
+            String remedy = e instanceof CorruptBackupException ? WRONG_SERVER_REMEDY : "run this again";
             throw CommandFailure.runtime("the output from " + client.server() + " is not a complete backup ("
-                    + CommandFailure.oneLine(e) + "): delete it, and " + cure);
+                    + CommandFailure.oneLine(e) + "): delete it, and " + remedy);
         }
     }
 
     private void print(Path file, BackupReader.Content content) {
         Output out = options.output();
-        Instant made = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
+        Instant created = Instant.ofEpochMilli(content.origin().millis()).truncatedTo(ChronoUnit.SECONDS);
         if (out.isJson()) {
             out.json(JsonNodeFactory.instance
                     .objectNode()
                     .put("file", file.toString())
-                    .put("made", made.toString())
+                    .put("made", created.toString())
                     .put("messages", content.messages())
                     .put("bytes", content.bytes()));
         } else {
@@ -163,11 +166,11 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /** Deletes old backups. The new one is always kept, whatever timestamps the others have. */
-    private static void deleteOlder(Path directory, Path made, int keep) {
+    private static void deleteOlder(Path directory, Path created, int keep) {
         try (Stream<Path> files = Files.list(directory)) {
             List<Path> newestFirst = files.filter(
-                            file -> String.valueOf(file.getFileName()).matches(NAMES))
-                    .filter(file -> !file.normalize().equals(made))
+                            file -> String.valueOf(file.getFileName()).matches(NAME_PATTERN))
+                    .filter(file -> !file.normalize().equals(created))
                     .sorted(Comparator.reverseOrder())
                     .toList();
             for (Path old : newestFirst.subList(Math.min(keep, newestFirst.size()), newestFirst.size())) {

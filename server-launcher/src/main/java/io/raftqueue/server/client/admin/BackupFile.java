@@ -1,7 +1,7 @@
 package io.raftqueue.server.client.admin;
 
 import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.internal.log.DamagedBackupException;
+import io.raftqueue.internal.log.CorruptBackupException;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedInputStream;
@@ -31,19 +31,19 @@ import java.util.stream.Stream;
  * contains every message.
  */
 final class BackupFile implements AutoCloseable {
-    private static final int PIECE = 256 << 10;
+    private static final int BUFFER_BYTES = 256 << 10;
 
     private final Path file;
     private final Path part;
     private final FileChannel channel;
-    private final Thread whenInterrupted;
+    private final Thread cleanupHook;
 
     private BackupFile(Path file, Path part, FileChannel channel) {
         this.file = file;
         this.part = part;
         this.channel = channel;
-        this.whenInterrupted = new Thread(this::delete);
-        Runtime.getRuntime().addShutdownHook(whenInterrupted);
+        this.cleanupHook = new Thread(this::delete);
+        Runtime.getRuntime().addShutdownHook(cleanupHook);
     }
 
     /**
@@ -56,7 +56,7 @@ final class BackupFile implements AutoCloseable {
                 throw new FileAlreadyExistsException(file + " is a directory");
             }
             FileChannel channel =
-                    FileChannel.open(part, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), ownersOnly());
+                    FileChannel.open(part, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), ownerOnly());
             boolean locked = false;
             try {
                 locked = channel.tryLock() != null;
@@ -77,7 +77,7 @@ final class BackupFile implements AutoCloseable {
             throw CommandFailure.runtime(
                     "there is no directory for " + file + ": create it, or choose another location");
         } catch (IOException e) {
-            throw unwritten(part, e);
+            throw writeFailure(part, e);
         }
     }
 
@@ -86,7 +86,7 @@ final class BackupFile implements AutoCloseable {
      *
      * @param names a regular expression for the names of complete backups
      */
-    static void deleteCutOff(Path directory, String names) throws IOException {
+    static void deleteAbandoned(Path directory, String names) throws IOException {
         List<Path> parts;
         try (Stream<Path> files = Files.list(directory)) {
             parts = files.filter(file -> String.valueOf(file.getFileName()).matches(names + "\\.part"))
@@ -104,7 +104,7 @@ final class BackupFile implements AutoCloseable {
         }
     }
 
-    private static FileAttribute<?>[] ownersOnly() {
+    private static FileAttribute<?>[] ownerOnly() {
         return FileSystems.getDefault().supportedFileAttributeViews().contains("posix")
                 ? new FileAttribute<?>[] {
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
@@ -112,7 +112,7 @@ final class BackupFile implements AutoCloseable {
                 : new FileAttribute<?>[0];
     }
 
-    private static CommandFailure unwritten(Path part, IOException e) {
+    private static CommandFailure writeFailure(Path part, IOException e) {
         return CommandFailure.runtime(part + " cannot be written (" + CommandFailure.oneLine(e)
                 + "): nothing was kept; free up space there, or choose another location");
     }
@@ -128,7 +128,7 @@ final class BackupFile implements AutoCloseable {
         try {
             channel.truncate(0);
         } catch (IOException e) {
-            throw unwritten(part, e);
+            throw writeFailure(part, e);
         }
         var progress = new Progress("MiB");
         try {
@@ -137,13 +137,13 @@ final class BackupFile implements AutoCloseable {
                     for (ByteBuffer rest = ByteBuffer.wrap(bytes, offset, length); rest.hasRemaining(); ) {
                         channel.write(rest);
                     }
-                    progress.at(channel.position() >> 20);
+                    progress.update(channel.position() >> 20);
                 } catch (IOException e) {
-                    throw unwritten(part, e);
+                    throw writeFailure(part, e);
                 }
             });
         } finally {
-            progress.end();
+            progress.clear();
         }
     }
 
@@ -152,7 +152,7 @@ final class BackupFile implements AutoCloseable {
     }
 
     /**
-     * @throws DamagedBackupException as soon as the stream turns out not to be a complete backup
+     * @throws CorruptBackupException as soon as the stream turns out not to be a complete backup
      */
     static void copy(InputStream from, Sink to) throws IOException {
         var copied = new FilterInputStream(from) {
@@ -165,20 +165,21 @@ final class BackupFile implements AutoCloseable {
                 return count;
             }
         };
-        BackupReader.check(new BufferedInputStream(copied, PIECE)); // the buffer never calls the single-byte read()
+        BackupReader.check(
+                new BufferedInputStream(copied, BUFFER_BYTES)); // the buffer never calls the single-byte read()
     }
 
     /**
      * Verifies the written file and renames it to its final name.
      *
-     * @throws DamagedBackupException if it is not a complete backup; the final name is untouched
+     * @throws CorruptBackupException if it is not a complete backup; the final name is untouched
      * @throws CommandFailure if the disk fails
      */
-    BackupReader.Content publish() throws DamagedBackupException {
+    BackupReader.Content publish() throws CorruptBackupException {
         try {
             channel.force(true);
             BackupReader.Content content;
-            try (InputStream written = new BufferedInputStream(Files.newInputStream(part), PIECE)) {
+            try (InputStream written = new BufferedInputStream(Files.newInputStream(part), BUFFER_BYTES)) {
                 content = BackupReader.check(written);
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
@@ -186,10 +187,10 @@ final class BackupFile implements AutoCloseable {
                 directory.force(true);
             }
             return content;
-        } catch (DamagedBackupException e) {
+        } catch (CorruptBackupException e) {
             throw e;
         } catch (IOException e) {
-            throw unwritten(part, e);
+            throw writeFailure(part, e);
         }
     }
 
@@ -207,8 +208,8 @@ final class BackupFile implements AutoCloseable {
         delete();
         channel.close();
         try {
-            Runtime.getRuntime().removeShutdownHook(whenInterrupted);
-        } catch (IllegalStateException ending) {
+            Runtime.getRuntime().removeShutdownHook(cleanupHook);
+        } catch (IllegalStateException shuttingDown) {
             // The hook is already running.
         }
     }

@@ -7,7 +7,7 @@ import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -53,9 +53,9 @@ public final class MembersCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static List<JsonNode> members(JsonNode answer) {
+    private static List<JsonNode> members(JsonNode response) {
         var members = new ArrayList<JsonNode>();
-        answer.path("members").forEach(members::add);
+        response.path("members").forEach(members::add);
         members.sort(Comparator.comparing(member -> member.path("id").asText()));
         return members;
     }
@@ -71,7 +71,7 @@ public final class MembersCommand implements Callable<Integer> {
     }
 
     private static String path(String id) {
-        return MEMBERS + "/" + ClusterClient.part("the member id", id);
+        return MEMBERS + "/" + ClusterClient.pathSegment("the member id", id);
     }
 
     @Command(
@@ -81,22 +81,23 @@ public final class MembersCommand implements Callable<Integer> {
     int add(
             @Parameters(paramLabel = "ID", description = "The node's -id.") String id,
             @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address (-raddr).") String address,
-            @Mixin ServerOptions given)
+            @Mixin ServerOptions serverOptions)
             throws InterruptedException {
-        HostPort raft = Given.address("HOST:PORT", address, HostPort.Use.TO_REACH);
-        ClusterClient.Request join = given.connect().post("/join").repeatable();
-        NodeClient.Answer answer = join.body(JsonNodeFactory.instance
+        HostPort raft = OptionValue.address("HOST:PORT", address, HostPort.Use.CONNECT);
+        ClusterClient.Request join = serverOptions.connect().post("/join").idempotent();
+        NodeClient.Response response = join.body(JsonNodeFactory.instance
                         .objectNode()
                         .put("id", id)
                         .put("address", raft.toString())
                         .toString())
-                .answer();
-        if (!answer.isSuccess()) {
-            throw join.refused(answer);
+                .execute();
+        if (!response.isSuccess()) {
+            throw join.toFailure(response);
         }
-        given.output()
+        serverOptions
+                .output()
                 .line(id
-                        + (answer.status() == 202
+                        + (response.status() == 202
                                 ? " gets the messages now, and then its vote: \"queue members\" shows its lag"
                                 : " is a member with a vote"));
         return 0;
@@ -110,49 +111,54 @@ public final class MembersCommand implements Callable<Integer> {
             @Parameters(paramLabel = "ID", description = "Member id.") String id,
             @Option(names = "--force", description = "Remove it even if no majority of the remaining members is up.")
                     boolean force,
-            @Mixin ServerOptions given)
+            @Mixin ServerOptions serverOptions)
             throws InterruptedException {
-        var unused = given.connect()
+        var unused = serverOptions
+                .connect()
                 .delete(path(id) + (force ? "?force=true" : ""))
-                .repeatable()
+                .idempotent()
                 .json();
-        given.output().line(id + " is no member any more");
+        serverOptions.output().line(id + " is no member any more");
         return 0;
     }
 
     @Command(
             customSynopsis = "queue members lead ID",
             description = "Transfer leadership to this member, for example before maintenance on the leader.")
-    int lead(@Parameters(paramLabel = "ID", description = "The new leader.") String id, @Mixin ServerOptions given)
+    int lead(
+            @Parameters(paramLabel = "ID", description = "The new leader.") String id,
+            @Mixin ServerOptions serverOptions)
             throws InterruptedException {
-        ClusterClient client = given.connect();
+        ClusterClient client = serverOptions.connect();
         String path = path(id) + "/lead";
-        for (String before = ""; ; ) {
+        for (String previousLeader = ""; ; ) {
             JsonNode members = client.get(MEMBERS).json();
             String leader = members.path("leader").asText("");
-            ClusterClient.Request request = client.post(path).repeatable();
-            JsonNode now = members(members).stream()
+            ClusterClient.Request request = client.post(path).idempotent();
+            JsonNode currentLeader = members(members).stream()
                     .filter(member -> member.path("id").asText().equals(leader))
                     .findFirst()
                     .orElse(null);
-            NodeClient.Answer done = now == null || now.path("self").asBoolean()
-                    ? request.answer()
-                    : ofLeader(client, leader, now.path("httpAddress").asText(""), path);
-            if (done.isSuccess()) {
-                given.output().line(id + " leads");
+            NodeClient.Response response = currentLeader == null
+                            || currentLeader.path("self").asBoolean()
+                    ? request.execute()
+                    : postToLeader(
+                            client, leader, currentLeader.path("httpAddress").asText(""), path);
+            if (response.isSuccess()) {
+                serverOptions.output().line(id + " leads");
                 return 0;
-            } else if (done.status() != CONFLICT || leader.equals(before)) {
-                throw request.refused(done);
+            } else if (response.status() != CONFLICT || leader.equals(previousLeader)) {
+                throw request.toFailure(response);
             }
-            before = leader; // another leader may have been elected in the meantime
+            previousLeader = leader; // another leader may have been elected in the meantime
         }
     }
 
     /** Sends the request to the leader, because only the leader can transfer leadership. */
-    private static NodeClient.Answer ofLeader(ClusterClient client, String leader, String http, String path)
+    private static NodeClient.Response postToLeader(ClusterClient client, String leader, String http, String path)
             throws InterruptedException {
         try {
-            return client.node().post(HostPort.parse(http, HostPort.Use.TO_REACH), path, "");
+            return client.node().post(HostPort.parse(http, HostPort.Use.CONNECT), path, "");
         } catch (IOException | IllegalArgumentException e) {
             throw CommandFailure.runtime("only the leader can transfer leadership, and " + leader
                     + " is unreachable at " + Output.orDash(http)

@@ -5,16 +5,16 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.OfQueue;
-import io.raftqueue.server.client.RequestNumbers;
+import io.raftqueue.server.client.RequestSession;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.messages.HeldLeases;
 import io.raftqueue.server.client.messages.Payload;
-import io.raftqueue.server.client.messages.Received;
+import io.raftqueue.server.client.messages.ReceivedMessage;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
-import io.raftqueue.server.client.terminal.Question;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,15 +27,15 @@ import picocli.CommandLine.Parameters;
 
 /** The commands that operate on whole queues. */
 public final class QueueCommands {
-    private static final String CODES = "Exit codes: 0 on success; 1 on failure; 2 on a usage error;";
+    private static final String EXIT_CODES = "Exit codes: 0 on success; 1 on failure; 2 on a usage error;";
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
     private QueueCommands() {}
 
     private static void print(Output out, String done, String name, long number) {
         var json = JsonNodeFactory.instance.objectNode().put(name, number);
-        out.done(out.isJson() ? json.toString() : number + " " + done);
+        out.printResult(out.isJson() ? json.toString() : number + " " + done);
     }
 
     /** Lists all queues with their stats. */
@@ -43,7 +43,7 @@ public final class QueueCommands {
             name = "list",
             customSynopsis = "queue list [OPTIONS]",
             description = "List the queues and their stats.",
-            footer = {"", CODES, "3 if there are no queues."})
+            footer = {"", EXIT_CODES, "3 if there are no queues."})
     public static final class ListQueues implements Callable<Integer> {
         @Mixin
         private final ServerOptions server = new ServerOptions();
@@ -53,7 +53,7 @@ public final class QueueCommands {
             JsonNode queues = server.connect().get("/queues").json().path("queues");
             Output out = server.output();
             if (queues.isEmpty()) {
-                throw CommandFailure.nothing("there is no queue yet: the first send creates one");
+                throw CommandFailure.notFound("there is no queue yet: the first send creates one");
             }
             var rows = new ArrayList<List<String>>();
             for (JsonNode queue : queues) {
@@ -65,7 +65,7 @@ public final class QueueCommands {
                         queue.path("leased").asText(),
                         queue.path("delayed").asText(),
                         queue.path("dead").asText(),
-                        age.equals("0") ? "-" : Output.about(Long.parseLong(age)),
+                        age.equals("0") ? "-" : Output.approximate(Long.parseLong(age)),
                         queue.path("settings").path("paused").asBoolean() ? "paused" : ""));
             }
             out.table(List.of("NAME", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", ""), rows);
@@ -78,7 +78,7 @@ public final class QueueCommands {
             name = "set",
             customSynopsis = "queue set QUEUE [NAME=VALUE ...] [OPTIONS]",
             description = "Change a queue's settings, such as maxDeliveries=5 or lease=5m, and show all settings.",
-            footer = {"", CODES, "3 if the queue does not exist."})
+            footer = {"", EXIT_CODES, "3 if the queue does not exist."})
     public static final class SetSettings implements Callable<Integer> {
         @Parameters(
                 index = "0",
@@ -107,7 +107,7 @@ public final class QueueCommands {
                 try {
                     QueueSetting setting = QueueSetting.named(change.substring(0, equals));
                     String text = change.substring(equals + 1).strip();
-                    long value = setting.read(text);
+                    long value = setting.parse(text);
                     var unused = setting.change().apply(QueueSettings.DEFAULTS, value); // validates the range
                     switch (setting.kind()) {
                         case COUNT -> json.put(setting.name(), value);
@@ -129,8 +129,8 @@ public final class QueueCommands {
             out.json(settings);
             var rows = new ArrayList<List<String>>();
             settings.properties()
-                    .forEach(each ->
-                            rows.add(List.of(each.getKey(), each.getValue().asText())));
+                    .forEach(entry ->
+                            rows.add(List.of(entry.getKey(), entry.getValue().asText())));
             out.table(List.of("SETTING", "VALUE"), rows);
             return 0;
         }
@@ -141,9 +141,9 @@ public final class QueueCommands {
             name = "requeue",
             customSynopsis = "queue requeue QUEUE [ID] [OPTIONS]",
             description = "Requeue one or all dead letters for delivery.",
-            footer = {"", CODES, "3 if there is nothing to requeue."})
-    public static final class Requeue extends OfQueue {
-        private static final int AT_ONCE = 1_000;
+            footer = {"", EXIT_CODES, "3 if there is nothing to requeue."})
+    public static final class Requeue extends SingleQueueCommand {
+        private static final int BATCH_SIZE = 1_000;
 
         @Parameters(
                 index = "1",
@@ -161,47 +161,47 @@ public final class QueueCommands {
                 throw CommandFailure.usage(
                         id + " is not a valid message id: \"queue dead " + queue + "\" lists the ids");
             }
-            ClusterClient client = server.connect().patient(PATIENCE);
-            var session = new RequestNumbers();
+            ClusterClient client = server.connect().retryingFor(RETRY_TIMEOUT);
+            var session = new RequestSession();
             // Messages that fail again are dead-lettered again and requeued first, so without a bound this might never
             // end.
             long atStart = id != null
                     ? 1
                     : client.get(ClusterClient.queue(queue)).json().path("dead").asLong();
-            long all = 0;
-            long some;
+            long total = 0;
+            long batch;
             do {
-                if (all > 2 * atStart + AT_ONCE) {
-                    throw CommandFailure.runtime(all
+                if (total > 2 * atStart + BATCH_SIZE) {
+                    throw CommandFailure.runtime(total
                             + " messages were requeued, but they fail again immediately, and newer ones may still "
                             + "be dead-lettered: run \"queue set " + queue + " paused=true\" first, then retry");
                 }
                 try {
-                    some = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
-                                    + (id == null ? "max=" + AT_ONCE : "id=" + id))
-                            .in(session)
+                    batch = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
+                                    + (id == null ? "max=" + BATCH_SIZE : "id=" + id))
+                            .inSession(session)
                             .json()
                             .path("requeued")
                             .asLong();
                 } catch (CommandFailure e) {
-                    throw stopped(e, all);
+                    throw partialFailure(e, total);
                 }
-                all += some;
-            } while (some == AT_ONCE);
-            print(server.output(), "messages are ready again", "requeued", all);
-            return all == 0 ? CommandFailure.NOTHING : 0;
+                total += batch;
+            } while (batch == BATCH_SIZE);
+            print(server.output(), "messages are ready again", "requeued", total);
+            return total == 0 ? CommandFailure.NOT_FOUND : 0;
         }
 
-        private static CommandFailure stopped(CommandFailure cause, long done) {
+        private static CommandFailure partialFailure(CommandFailure cause, long done) {
             // "No such queue" applies to all attempts with this number.
-            boolean inDoubt = cause.isInDoubt() && cause.exitCode() != CommandFailure.NOTHING;
-            if (done == 0 && !inDoubt) {
+            boolean outcomeUnknown = cause.isOutcomeUnknown() && cause.exitCode() != CommandFailure.NOT_FOUND;
+            if (done == 0 && !outcomeUnknown) {
                 return cause;
             }
-            String howFar = done == 0
+            String progressText = done == 0
                     ? "messages may or may not have been requeued"
-                    : done + " messages were requeued" + (inDoubt ? ", and possibly more" : "");
-            return CommandFailure.runtime(howFar + ": " + CommandFailure.oneLine(cause));
+                    : done + " messages were requeued" + (outcomeUnknown ? ", and possibly more" : "");
+            return CommandFailure.runtime(progressText + ": " + CommandFailure.oneLine(cause));
         }
     }
 
@@ -210,13 +210,13 @@ public final class QueueCommands {
             name = "purge",
             customSynopsis = "queue purge QUEUE [--dead] [--yes] [OPTIONS]",
             description = "Delete all ready and delayed messages. Leased messages are kept.",
-            footer = {"", CODES, "3 if there was nothing to delete."})
-    public static final class Purge extends OfQueue {
+            footer = {"", EXIT_CODES, "3 if there was nothing to delete."})
+    public static final class Purge extends SingleQueueCommand {
         @Option(names = "--dead", description = "Delete the dead letters instead.")
         private boolean dead;
 
         @Mixin
-        private final Question question = new Question();
+        private final Confirmation question = new Confirmation();
 
         @Mixin
         private final ServerOptions server = new ServerOptions();
@@ -224,19 +224,19 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient client = server.connect();
-            JsonNode figures = client.get(ClusterClient.queue(queue)).json();
+            JsonNode stats = client.get(ClusterClient.queue(queue)).json();
             long count = dead
-                    ? figures.path("dead").asLong()
-                    : figures.path("depth").asLong() + figures.path("delayed").asLong();
+                    ? stats.path("dead").asLong()
+                    : stats.path("depth").asLong() + stats.path("delayed").asLong();
             if (count > 0) {
-                question.ask("remove " + count + (dead ? " dead" : "") + " messages from " + queue + "?");
+                question.confirm("remove " + count + (dead ? " dead" : "") + " messages from " + queue + "?");
             }
             long purged = client.delete(ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : ""))
                     .json()
                     .path("purged")
                     .asLong();
             print(server.output(), "messages removed", "purged", purged);
-            return purged == 0 ? CommandFailure.NOTHING : 0;
+            return purged == 0 ? CommandFailure.NOT_FOUND : 0;
         }
     }
 
@@ -245,10 +245,10 @@ public final class QueueCommands {
             name = "delete",
             customSynopsis = "queue delete QUEUE [--yes] [OPTIONS]",
             description = "Delete a queue with all its messages and settings.",
-            footer = {"", CODES, "3 if the queue does not exist."})
-    public static final class Delete extends OfQueue {
+            footer = {"", EXIT_CODES, "3 if the queue does not exist."})
+    public static final class Delete extends SingleQueueCommand {
         @Mixin
-        private final Question question = new Question();
+        private final Confirmation question = new Confirmation();
 
         @Mixin
         private final ServerOptions server = new ServerOptions();
@@ -256,12 +256,12 @@ public final class QueueCommands {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient client = server.connect();
-            JsonNode figures = client.get(ClusterClient.queue(queue)).json();
-            long count = figures.path("depth").asLong()
-                    + figures.path("leased").asLong()
-                    + figures.path("delayed").asLong()
-                    + figures.path("dead").asLong();
-            question.ask("remove queue " + queue + " with " + count + " messages?");
+            JsonNode stats = client.get(ClusterClient.queue(queue)).json();
+            long count = stats.path("depth").asLong()
+                    + stats.path("leased").asLong()
+                    + stats.path("delayed").asLong()
+                    + stats.path("dead").asLong();
+            question.confirm("remove queue " + queue + " with " + count + " messages?");
             var unused = client.delete(ClusterClient.queue(queue)).json();
             return 0;
         }
@@ -273,9 +273,9 @@ public final class QueueCommands {
             customSynopsis = "queue move FROM TO [--max=N] [OPTIONS]",
             description = "Move ready messages to another queue, in order. Each message moves atomically, so "
                     + "none is lost or duplicated.",
-            footer = {"", CODES, "3 if there was nothing to move."})
+            footer = {"", EXIT_CODES, "3 if there was nothing to move."})
     public static final class Move implements Callable<Integer> {
-        private static final int AT_ONCE = 100;
+        private static final int BATCH_SIZE = 100;
 
         @Parameters(index = "0", paramLabel = "FROM", description = "Source queue.")
         private String from = "";
@@ -298,42 +298,42 @@ public final class QueueCommands {
                 throw CommandFailure.usage(
                         "source and destination are both " + from + ": specify a different destination");
             }
-            OfQueue.checkMax(max, 1);
-            var leases = new HeldLeases(server.connect(), from, HeldLeases.USUAL, PATIENCE);
-            leases.endOnSignal();
+            SingleQueueCommand.checkMax(max, 1);
+            var leases = new HeldLeases(server.connect(), from, HeldLeases.DEFAULT_LEASE, RETRY_TIMEOUT);
+            leases.exitOnSignal();
             var progress = new Progress("messages");
             long moved = 0;
             while (moved < max) {
-                List<Received> some = List.of();
+                List<ReceivedMessage> batch = List.of();
                 int done = 0;
                 try {
-                    some = leases.leaseInOrder((int) Math.min(AT_ONCE, max - moved));
-                    if (some.isEmpty()) {
+                    batch = leases.leaseInOrder((int) Math.min(BATCH_SIZE, max - moved));
+                    if (batch.isEmpty()) {
                         break;
                     }
-                    while (done < some.size() && leases.ending() == 0) {
-                        moved += leases.settle(some.get(done), "ack", sends(some.get(done))) ? 1 : 0;
+                    while (done < batch.size() && leases.signalExitCode() == 0) {
+                        moved += leases.settle(batch.get(done), "ack", sends(batch.get(done))) ? 1 : 0;
                         done++;
-                        progress.at(moved);
+                        progress.update(moved);
                     }
                 } catch (CommandFailure e) {
-                    progress.end();
-                    if (moved == 0 && some.isEmpty()) {
+                    progress.clear();
+                    if (moved == 0 && batch.isEmpty()) {
                         throw e; // keeps its exit code, such as the one for a missing queue
                     }
-                    String count = moved + (e.isInDoubt() && !some.isEmpty() ? " or " + (moved + 1) : "");
+                    String count = moved + (e.isOutcomeUnknown() && !batch.isEmpty() ? " or " + (moved + 1) : "");
                     throw CommandFailure.runtime(
                             count + " messages were moved, the rest remain: " + CommandFailure.oneLine(e));
                 } finally {
-                    leases.giveBack(some.subList(done, some.size()));
+                    leases.release(batch.subList(done, batch.size()));
                 }
             }
-            progress.end();
+            progress.clear();
             print(server.output(), "messages moved", "moved", moved);
-            return leases.ending() != 0 ? leases.ending() : moved == 0 ? CommandFailure.NOTHING : 0;
+            return leases.signalExitCode() != 0 ? leases.signalExitCode() : moved == 0 ? CommandFailure.NOT_FOUND : 0;
         }
 
-        private String sends(Received message) {
+        private String sends(ReceivedMessage message) {
             var json = new StringBuilder("{\"sends\":[{\"queue\":").append(Payload.quoted(to));
             for (String field : List.of("contentType", "group", "headers", "payloadBase64")) {
                 if (message.fields().has(field)) {

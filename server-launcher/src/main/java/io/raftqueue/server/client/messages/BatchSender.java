@@ -3,7 +3,7 @@ package io.raftqueue.server.client.messages;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.RequestNumbers;
+import io.raftqueue.server.client.RequestSession;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchSender {
     /** A node accepts requests of up to 16 MiB. */
-    public static final int BYTES = 8 << 20;
+    public static final int MAX_BYTES = 8 << 20;
 
-    public static final int MESSAGES = 1_000;
+    public static final int MAX_MESSAGES = 1_000;
 
-    private static final Set<Integer> OF_CONTENT = Set.of(400, 413, 422);
+    private static final Set<Integer> CONTENT_ERRORS = Set.of(400, 413, 422);
     private static final String KEY_REUSED = "key-reused";
 
     private final ClusterClient client;
     private final String path;
-    private final RequestNumbers session = new RequestNumbers();
+    private final RequestSession session = new RequestSession();
 
     /** The last batch, if it failed. Even "not applied" describes only one attempt, and a proxy may have made two. */
-    private ClusterClient.@Nullable Request open;
+    private ClusterClient.@Nullable Request failedRequest;
 
     public BatchSender(ClusterClient client, String queue) {
         this.client = client;
@@ -55,26 +55,26 @@ public final class BatchSender {
      */
     public List<String> send(List<byte[]> messages) throws InterruptedException {
         byte[] body = body(messages);
-        ClusterClient.Request request = open != null && open.hasBody(body)
-                ? open
-                : post().body(body).in(session).waitsForRoom(messages.size() == 1);
-        open = null;
+        ClusterClient.Request request = failedRequest != null && failedRequest.hasBody(body)
+                ? failedRequest
+                : post().body(body).inSession(session).waitsForCapacity(messages.size() == 1);
+        failedRequest = null;
         try {
-            NodeClient.Answer answer = request.answer();
-            return request.hasNoRoom(answer) ? List.of() : ids(request, answer, messages.size());
+            NodeClient.Response response = request.execute();
+            return request.isRejectedAsFull(response) ? List.of() : ids(request, response, messages.size());
         } catch (CommandFailure e) {
-            if (e.isInDoubt() || e.isTemporary()) {
-                open = request;
+            if (e.isOutcomeUnknown() || e.isTemporary()) {
+                failedRequest = request;
             }
             throw e;
         }
     }
 
     /** Like {@link #send(List)}, but a batch of several messages waits up to the given time for capacity. */
-    List<String> send(List<byte[]> messages, Duration forRoom) throws InterruptedException {
-        long end = System.nanoTime() + forRoom.toNanos();
+    List<String> send(List<byte[]> messages, Duration capacityTimeout) throws InterruptedException {
+        long deadline = System.nanoTime() + capacityTimeout.toNanos();
         List<String> ids = send(messages);
-        while (ids.isEmpty() && System.nanoTime() - end < 0) {
+        while (ids.isEmpty() && System.nanoTime() - deadline < 0) {
             Thread.sleep(100);
             ids = send(messages);
         }
@@ -85,15 +85,17 @@ public final class BatchSender {
         return client.post(path).header("Content-Type", "application/json");
     }
 
-    private static List<String> ids(ClusterClient.Request request, NodeClient.Answer answer, int count) {
-        JsonNode stored = answer.json().path("ids");
+    private static List<String> ids(ClusterClient.Request request, NodeClient.Response response, int count) {
+        JsonNode stored = response.json().path("ids");
         if (stored.size() != count) {
-            CommandFailure refusal = request.refused(answer);
+            CommandFailure failure = request.toFailure(response);
             // Only 422 applies to all attempts with this number. Any other error says nothing about earlier attempts.
-            if (KEY_REUSED.equals(answer.problem())) {
-                throw refusal.inDoubt(false).ofContent();
+            if (KEY_REUSED.equals(response.problem())) {
+                throw failure.outcomeUnknown(false).causedByContent();
             }
-            throw OF_CONTENT.contains(answer.status()) && !refusal.isInDoubt() ? refusal.ofContent() : refusal;
+            throw CONTENT_ERRORS.contains(response.status()) && !failure.isOutcomeUnknown()
+                    ? failure.causedByContent()
+                    : failure;
         }
         var ids = new ArrayList<String>();
         for (JsonNode id : stored) {
@@ -112,16 +114,16 @@ public final class BatchSender {
             probe.add(withKey(ascii("{\"payload\":\"" + UUID.randomUUID() + "\"}"), key));
         }
         probe.add(ascii("{\"payload\":0,\"delay\":\"1h\",\"ttl\":\"1s\"}"));
-        ClusterClient.Request request = post().repeatable().body(body(probe));
-        NodeClient.Answer answer = request.answer();
-        if (KEY_REUSED.equals(answer.problem())) {
+        ClusterClient.Request request = post().idempotent().body(body(probe));
+        NodeClient.Response response = request.execute();
+        if (KEY_REUSED.equals(response.problem())) {
             return true;
         }
         // Only this rejection comes after the key check. It shares its problem type with every other invalid request.
-        if ("malformed".equals(answer.problem()) && answer.detail().contains(" would expire ")) {
+        if ("malformed".equals(response.problem()) && response.detail().contains(" would expire ")) {
             return false;
         }
-        throw request.refused(answer);
+        throw request.toFailure(response);
     }
 
     /**

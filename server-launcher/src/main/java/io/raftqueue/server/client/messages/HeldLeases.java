@@ -20,28 +20,29 @@ import java.util.concurrent.TimeUnit;
  */
 public final class HeldLeases {
     /** The default lease, which is how long redelivery takes after a command is killed. */
-    public static final Duration USUAL = Duration.ofSeconds(30);
+    public static final Duration DEFAULT_LEASE = Duration.ofSeconds(30);
 
-    private static final Duration LAST_STEP = Duration.ofSeconds(10);
-    private static final long SHORTEST_TRY_MILLIS = 1_000;
-    private static final long LOOK_MILLIS = 500;
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
+    private static final long MIN_ATTEMPT_MILLIS = 1_000;
+    private static final long POLL_MILLIS = 500;
 
-    private final Set<Received> held = Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
+    private final Set<ReceivedMessage> held =
+            Collections.synchronizedSet(Collections.newSetFromMap(new IdentityHashMap<>()));
     private final Duration lease;
     private final ClusterClient client;
-    private final ClusterClient patient;
+    private final ClusterClient retryingClient;
     private final String path;
 
     private volatile Step step = Step.OTHER;
-    private volatile int ending;
+    private volatile int signalExitCode;
 
     /** Whether a response was lost in the last {@link #lease}, leaving messages leased that no consumer holds. */
-    private boolean lost;
+    private boolean responseLost;
 
     /** What the leasing thread is doing. */
     private enum Step {
-        WAITS_FOR_SOME,
-        SETTLES,
+        WAITING,
+        SETTLING,
         OTHER
     }
 
@@ -51,14 +52,14 @@ public final class HeldLeases {
      * @param lease how soon a message is redelivered if this process dies
      * @param retryTimeout how long an ack is retried while no node is available
      */
-    public HeldLeases(ClusterClient client, String queue, Duration lease, Duration patience) {
+    public HeldLeases(ClusterClient client, String queue, Duration lease, Duration retryTimeout) {
         this.client = client;
-        this.patient = client.patient(patience);
+        this.retryingClient = client.retryingFor(retryTimeout);
         this.path = ClusterClient.queue(queue);
         this.lease = lease;
-        var keeper = new Thread(this::keep, "leases");
-        keeper.setDaemon(true);
-        keeper.start();
+        var renewer = new Thread(this::renewLoop, "leases");
+        renewer.setDaemon(true);
+        renewer.start();
     }
 
     /**
@@ -66,54 +67,54 @@ public final class HeldLeases {
      *
      * @param wait how long to wait for the first message
      */
-    public List<Received> lease(int max, Duration wait) throws InterruptedException {
+    public List<ReceivedMessage> lease(int max, Duration wait) throws InterruptedException {
         return lease(client, max, wait);
     }
 
-    private List<Received> lease(ClusterClient by, int max, Duration wait) throws InterruptedException {
-        lost = false;
-        step = wait.isZero() ? Step.OTHER : Step.WAITS_FOR_SOME;
+    private List<ReceivedMessage> lease(ClusterClient via, int max, Duration wait) throws InterruptedException {
+        responseLost = false;
+        step = wait.isZero() ? Step.OTHER : Step.WAITING;
         try {
-            if (ending != 0) {
+            if (signalExitCode != 0) {
                 return List.of();
             }
             String query = "?max=" + max + "&wait=" + TimeText.of(wait) + "&lease=" + TimeText.of(lease);
             ClusterClient.Request request =
-                    by.post(path + "/lease" + query).repeatable().waiting(wait);
-            NodeClient.Answer answer = request.answer();
-            if (!answer.isSuccess()) {
-                throw request.refused(answer);
+                    via.post(path + "/lease" + query).idempotent().extendTimeout(wait);
+            NodeClient.Response response = request.execute();
+            if (!response.isSuccess()) {
+                throw request.toFailure(response);
             }
-            List<Received> some = answer.status() == 204 ? List.of() : Received.of(answer);
-            held.addAll(some);
-            lost = request.isInDoubt();
-            return some;
+            List<ReceivedMessage> leased = response.status() == 204 ? List.of() : ReceivedMessage.of(response);
+            held.addAll(leased);
+            responseLost = request.isOutcomeUnknown();
+            return leased;
         } finally {
             step = Step.OTHER;
         }
     }
 
     /** Like {@link #lease} without a wait, but retries, and does not skip the messages of a lost response. */
-    public List<Received> leaseInOrder(int max) throws InterruptedException {
-        List<Received> some = lease(patient, max, Duration.ZERO);
-        while (lost) {
-            giveBack(some);
-            long end = System.nanoTime() + 2 * lease.toNanos(); // other consumers' leases may never end
-            while (ending == 0 && System.nanoTime() - end < 0 && mayBeLeased()) {
-                TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+    public List<ReceivedMessage> leaseInOrder(int max) throws InterruptedException {
+        List<ReceivedMessage> leased = lease(retryingClient, max, Duration.ZERO);
+        while (responseLost) {
+            release(leased);
+            long deadline = System.nanoTime() + 2 * lease.toNanos(); // other consumers' leases may never end
+            while (signalExitCode == 0 && System.nanoTime() - deadline < 0 && mayBeLeased()) {
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             }
-            some = lease(patient, max, Duration.ZERO);
+            leased = lease(retryingClient, max, Duration.ZERO);
         }
-        return some;
+        return leased;
     }
 
     /** Whether the queue has leased messages. Also true if the token may not read the queue's stats. */
     private boolean mayBeLeased() throws InterruptedException {
-        return patient.get(path).answer().json().path("leased").asLong(1) > 0;
+        return retryingClient.get(path).execute().json().path("leased").asLong(1) > 0;
     }
 
     /** Renews the held leases for as long as the program runs. */
-    private void keep() {
+    private void renewLoop() {
         while (true) {
             try {
                 TimeUnit.NANOSECONDS.sleep(lease.toNanos() / 3);
@@ -130,14 +131,14 @@ public final class HeldLeases {
      * Extends the leases, best effort. One rejection does not stop the others; after a restore, for example, older
      * receipts are invalid.
      */
-    void extend(List<Received> messages) throws InterruptedException {
+    void extend(List<ReceivedMessage> messages) throws InterruptedException {
         // Fail over from a hung server while there is still time to extend. A single server, such as a proxy, is
         // retried.
-        Duration time = Duration.ofMillis(Math.max(SHORTEST_TRY_MILLIS, lease.toMillis() / 3));
-        for (Received each : messages) {
+        Duration time = Duration.ofMillis(Math.max(MIN_ATTEMPT_MILLIS, lease.toMillis() / 3));
+        for (ReceivedMessage message : messages) {
             try {
-                settle(request(client.patient(time), each, "extend?lease=" + TimeText.of(lease))
-                        .within(time));
+                settle(request(client.retryingFor(time), message, "extend?lease=" + TimeText.of(lease))
+                        .limitTimeout(time));
             } catch (CommandFailure e) {
                 if (e.isTemporary()) {
                     return; // no node is available, and each message would wait for its own timeout
@@ -146,7 +147,7 @@ public final class HeldLeases {
         }
     }
 
-    private List<Received> held() {
+    private List<ReceivedMessage> held() {
         synchronized (held) {
             return List.copyOf(held);
         }
@@ -157,39 +158,41 @@ public final class HeldLeases {
      * are redelivered immediately. A step that blocks, such as a write to an unread pipe, is aborted after a few
      * seconds or by a second signal.
      */
-    public void endOnSignal() {
-        Signals.hear(signal -> {
-            boolean again = ending != 0;
-            ending = Signals.exitCode(signal);
-            long began = System.nanoTime();
+    public void exitOnSignal() {
+        Signals.onSignal(signal -> {
+            boolean secondSignal = signalExitCode != 0;
+            signalExitCode = Signals.exitCode(signal);
+            long startNanos = System.nanoTime();
             try {
-                while (!again && step != Step.WAITS_FOR_SOME && System.nanoTime() - began < LAST_STEP.toNanos()) {
+                while (!secondSignal
+                        && step != Step.WAITING
+                        && System.nanoTime() - startNanos < SHUTDOWN_TIMEOUT.toNanos()) {
                     TimeUnit.MILLISECONDS.sleep(10);
                 }
-                if (step != Step.SETTLES) { // otherwise the settlement may have been applied
-                    giveBack(held());
+                if (step != Step.SETTLING) { // otherwise the settlement may have been applied
+                    release(held());
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            Runtime.getRuntime().halt(ending);
+            Runtime.getRuntime().halt(signalExitCode);
         });
     }
 
     /** Returns the exit code after a signal, or 0 if there was none. */
-    public int ending() {
-        return ending;
+    public int signalExitCode() {
+        return signalExitCode;
     }
 
     /**
      * Releases the messages for immediate redelivery. If no node responds, they are redelivered when their leases
      * expire.
      */
-    public void giveBack(List<Received> messages) throws InterruptedException {
+    public void release(List<ReceivedMessage> messages) throws InterruptedException {
         try {
-            for (Received each : messages) {
-                settle(request(client, each, "release"));
-                held.remove(each);
+            for (ReceivedMessage message : messages) {
+                settle(request(client, message, "release"));
+                held.remove(message);
             }
         } catch (CommandFailure e) {
             messages.forEach(held::remove);
@@ -197,13 +200,14 @@ public final class HeldLeases {
     }
 
     /** Acks the messages. Those that have been redelivered in the meantime stay in the queue. */
-    void ackAll(List<Received> messages) throws InterruptedException {
+    void ackAll(List<ReceivedMessage> messages) throws InterruptedException {
         ArrayNode receipts = JsonNodeFactory.instance.arrayNode();
-        messages.forEach(each -> receipts.add(each.receipt()));
-        step = Step.SETTLES;
+        messages.forEach(message -> receipts.add(message.receipt()));
+        step = Step.SETTLING;
         try {
-            var unused = patient.post(path + "/deliveries:ack")
-                    .repeatable()
+            var unused = retryingClient
+                    .post(path + "/deliveries:ack")
+                    .idempotent()
                     .body("{\"receipts\":" + receipts + "}")
                     .json();
         } finally {
@@ -218,29 +222,30 @@ public final class HeldLeases {
      * @param action the last path segment, with a query
      * @return false if the lease was lost
      */
-    public boolean settle(Received message, String how) throws InterruptedException {
-        return settle(message, how, "");
+    public boolean settle(ReceivedMessage message, String action) throws InterruptedException {
+        return settle(message, action, "");
     }
 
-    public boolean settle(Received message, String how, String body) throws InterruptedException {
-        step = Step.SETTLES;
+    public boolean settle(ReceivedMessage message, String action, String body) throws InterruptedException {
+        step = Step.SETTLING;
         try {
-            return settle(request(patient, message, how).body(body));
+            return settle(request(retryingClient, message, action).body(body));
         } finally {
             held.remove(message);
             step = Step.OTHER;
         }
     }
 
-    private ClusterClient.Request request(ClusterClient by, Received message, String how) {
-        return by.post(path + "/deliveries/" + message.receipt() + "/" + how).repeatable();
+    private ClusterClient.Request request(ClusterClient via, ReceivedMessage message, String action) {
+        return via.post(path + "/deliveries/" + message.receipt() + "/" + action)
+                .idempotent();
     }
 
     private static boolean settle(ClusterClient.Request request) throws InterruptedException {
-        NodeClient.Answer answer = request.answer();
-        if (!answer.isSuccess() && answer.status() != 409) {
-            throw request.refused(answer);
+        NodeClient.Response response = request.execute();
+        if (!response.isSuccess() && response.status() != 409) {
+            throw request.toFailure(response);
         }
-        return answer.status() != 409;
+        return response.status() != 409;
     }
 }

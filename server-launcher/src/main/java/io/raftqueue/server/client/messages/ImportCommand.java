@@ -51,17 +51,17 @@ import picocli.CommandLine.Spec;
             "129, 130 or 143 after SIGHUP, SIGINT or SIGTERM."
         })
 public final class ImportCommand implements Callable<Integer> {
-    private static final String DEAD = ".dead";
-    private static final int MOST_TOLD = 20;
+    private static final String DEAD_SUFFIX = ".dead";
+    private static final int MAX_REPORTED_LINES = 20;
     /** Smaller batches skip the probe for known keys, and give each message its own key. */
-    private static final int ENOUGH = 32;
+    private static final int MIN_PROBED_BATCH = 32;
     /** Longer than the deduplication window, because the key table may be full. */
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(11);
+    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(11);
     /**
      * How long to wait for capacity before splitting a batch. Split batches use one key per message, so this limits
      * keys to 500 per second.
      */
-    private static final Duration BEFORE_HALVES = Duration.ofSeconds(2);
+    private static final Duration SPLIT_DELAY = Duration.ofSeconds(2);
 
     @Option(
             names = "--to",
@@ -85,10 +85,10 @@ public final class ImportCommand implements Callable<Integer> {
     /** Atomic because the signal handler reads it. */
     private final AtomicLong stored = new AtomicLong();
 
-    private long held;
+    private long bufferedBytes;
     private long known;
     private long dead;
-    private long refused;
+    private long rejected;
 
     private record Line(long number, boolean dead) {}
 
@@ -113,38 +113,38 @@ public final class ImportCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
-        ClusterClient client = server.connect().patient(Duration.ofSeconds(30));
-        Signals.hear(signal -> {
-            complain("stopped, and up to 1,000 in-flight messages may or may not be stored; " + howFar());
+        ClusterClient client = server.connect().retryingFor(Duration.ofSeconds(30));
+        Signals.onSignal(signal -> {
+            warn("stopped, and up to 1,000 in-flight messages may or may not be stored; " + progressText());
             Runtime.getRuntime().halt(Signals.exitCode(signal));
         });
         read(System.in, client);
-        progress.end();
+        progress.clear();
         Output out = server.output();
         if (out.isJson()) {
-            out.done("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":" + refused
-                    + "}");
+            out.printResult("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":"
+                    + rejected + "}");
         } else {
-            out.done(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
-                    + (dead == 0 ? "" : ", " + dead + " dead letters among them are in QUEUE" + DEAD)
-                    + (refused == 0 ? "" : ", " + refused + " lines were not imported"));
+            out.printResult(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
+                    + (dead == 0 ? "" : ", " + dead + " dead letters among them are in QUEUE" + DEAD_SUFFIX)
+                    + (rejected == 0 ? "" : ", " + rejected + " lines were not imported"));
         }
-        return refused == 0 ? 0 : CommandFailure.RUNTIME;
+        return rejected == 0 ? 0 : CommandFailure.RUNTIME;
     }
 
     private void read(InputStream in, ClusterClient client) throws IOException, InterruptedException {
-        var lines = new Lines(in);
+        var lines = new LineReader(in);
         for (byte[] line = lines.next(); line != null; line = lines.next()) {
             if (new String(line, StandardCharsets.ISO_8859_1).isBlank()) {
                 continue;
             }
             try {
                 add(
-                        ImportedLine.parse(Payload.withoutMark(line)),
+                        ImportedLine.parse(Payload.stripBom(line)),
                         lines.number(),
                         client); // concatenated files can have a BOM on any line
             } catch (JsonProcessingException e) {
-                refuse(lines.number(), "it is not valid JSON: " + e.getOriginalMessage());
+                rejectLine(lines.number(), "it is not valid JSON: " + e.getOriginalMessage());
             }
         }
         for (Batch batch : batches.values()) {
@@ -152,40 +152,41 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void add(ImportedLine given, long number, ClusterClient client) throws IOException, InterruptedException {
-        String queue = to != null ? to : given.queue();
+    private void add(ImportedLine parsed, long number, ClusterClient client) throws IOException, InterruptedException {
+        String queue = to != null ? to : parsed.queue();
         if (queue == null || (to == null && queue.isEmpty())) {
-            String why = "names no queue: specify one with --to=QUEUE";
+            String reason = "names no queue: specify one with --to=QUEUE";
             if (batches.isEmpty()) { // scripts take this exit code to mean that nothing was done
-                throw CommandFailure.usage("line " + number + " " + why);
+                throw CommandFailure.usage("line " + number + " " + reason);
             }
-            refuse(number, "it " + why);
+            rejectLine(number, "it " + reason);
             return;
         }
-        boolean wasDead = given.state().equals("dead");
-        String target = wasDead ? queue + DEAD : queue;
+        boolean wasDead = parsed.state().equals("dead");
+        String target = wasDead ? queue + DEAD_SUFFIX : queue;
         if (!target.equals(to) && !Name.isValid(target)) { // the lines for other queues can still be imported
-            refuse(number, "invalid queue name " + Payload.quoted(target));
+            rejectLine(number, "invalid queue name " + Payload.quoted(target));
             return;
         }
         Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
         // A key that was reused after its deduplication window belongs to a different message, and importing both with
         // the key would merge them. With --again, the queue would drop a message whose key it knows.
-        ImportedLine line = given.key() == null || (!again && batch.keys.add(given.key())) ? given : given.withoutKey();
+        ImportedLine line =
+                parsed.key() == null || (!again && batch.keys.add(parsed.key())) ? parsed : parsed.withoutKey();
         if (batch.keyed != (line.key() != null)) {
             send(batch);
             batch.keyed = line.key() != null;
         }
         batch.messages.add(line.message());
         batch.lines.add(new Line(number, wasDead));
-        batch.bytes += line.same().length;
-        batch.digest.update(line.same());
-        held += line.same().length;
-        if (batch.messages.size() == BatchSender.MESSAGES || batch.bytes >= BatchSender.BYTES) {
+        batch.bytes += line.stableFields().length;
+        batch.digest.update(line.stableFields());
+        bufferedBytes += line.stableFields().length;
+        if (batch.messages.size() == BatchSender.MAX_MESSAGES || batch.bytes >= BatchSender.MAX_BYTES) {
             send(batch);
-        } else if (held >= 4L * BatchSender.BYTES) { // spread over many queues
-            for (Batch each : batches.values()) {
-                send(each);
+        } else if (bufferedBytes >= 4L * BatchSender.MAX_BYTES) { // spread over many queues
+            for (Batch pending : batches.values()) {
+                send(pending);
             }
         }
     }
@@ -199,7 +200,7 @@ public final class ImportCommand implements Callable<Integer> {
         } else {
             storeOnce(batch);
         }
-        held -= batch.bytes;
+        bufferedBytes -= batch.bytes;
         batch.messages.clear();
         batch.lines.clear();
         batch.bytes = 0;
@@ -216,14 +217,15 @@ public final class ImportCommand implements Callable<Integer> {
         String key = "import-" + HexFormat.of().formatHex(digest, 0, 12);
         int size = batch.messages.size();
         // If an earlier run split the batch, its first lines may have been rejected.
-        boolean asWhole = size >= ENOUGH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
+        boolean asWhole =
+                size >= MIN_PROBED_BATCH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
         if (asWhole) {
             var marked = new ArrayList<>(batch.messages);
             marked.set(0, BatchSender.withKey(marked.get(0), key));
-            if (storeWhole(batch, 0, marked, BEFORE_HALVES)) {
+            if (storeWhole(batch, 0, marked, SPLIT_DELAY)) {
                 return;
             }
-        } else if (size >= ENOUGH && knowsAny(batch, key)) {
+        } else if (size >= MIN_PROBED_BATCH && knowsAny(batch, key)) {
             batch.lines.forEach(line -> count(line, false));
             return;
         }
@@ -239,9 +241,9 @@ public final class ImportCommand implements Callable<Integer> {
 
     private boolean knowsAny(Batch batch, String... keys) throws InterruptedException {
         try {
-            return patiently(() -> batch.sender.knowsAny(keys));
+            return withRetries(() -> batch.sender.knowsAny(keys));
         } catch (CommandFailure e) {
-            throw stopped(CommandFailure.oneLine(e));
+            throw partialFailure(CommandFailure.oneLine(e));
         }
     }
 
@@ -258,23 +260,23 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     /** Returns false if there are several messages and none was stored. */
-    private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration forRoom)
+    private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration capacityTimeout)
             throws InterruptedException {
         List<Line> lines = batch.lines.subList(from, from + messages.size());
         List<String> ids;
         try {
-            ids = patiently(() -> batch.sender.send(messages, forRoom));
+            ids = withRetries(() -> batch.sender.send(messages, capacityTimeout));
         } catch (CommandFailure e) {
-            String why = CommandFailure.oneLine(e);
+            String reason = CommandFailure.oneLine(e);
             long first = lines.get(0).number();
-            if (!e.isOfContent()) {
+            if (!e.isCausedByContent()) {
                 long last = lines.get(lines.size() - 1).number();
-                String doubt =
+                String unknownOutcome =
                         lines.size() + " messages of lines " + first + " to " + last + " may or may not be stored: ";
-                throw stopped(e.isInDoubt() ? doubt + why : why);
+                throw partialFailure(e.isOutcomeUnknown() ? unknownOutcome + reason : reason);
             }
             if (lines.size() == 1) {
-                refuse(first, why);
+                rejectLine(first, reason);
             }
             return lines.size() == 1;
         }
@@ -287,21 +289,21 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private interface Attempt<T> {
-        T make() throws InterruptedException;
+        T run() throws InterruptedException;
     }
 
     /** Retries while the cluster has no capacity for keys, messages or requests. */
-    private <T> T patiently(Attempt<T> attempt) throws InterruptedException {
-        long began = System.nanoTime();
-        for (boolean told = false; ; told = true) {
+    private <T> T withRetries(Attempt<T> attempt) throws InterruptedException {
+        long startNanos = System.nanoTime();
+        for (boolean warned = false; ; warned = true) {
             try {
-                return attempt.make();
+                return attempt.run();
             } catch (CommandFailure e) {
-                if (!e.isTemporary() || System.nanoTime() - began >= PATIENCE_NANOS) {
+                if (!e.isTemporary() || System.nanoTime() - startNanos >= RETRY_TIMEOUT_NANOS) {
                     throw e;
                 }
-                if (!told) {
-                    complain("waiting: " + CommandFailure.oneLine(e));
+                if (!warned) {
+                    warn("waiting: " + CommandFailure.oneLine(e));
                 }
                 TimeUnit.SECONDS.sleep(1);
             }
@@ -311,15 +313,15 @@ public final class ImportCommand implements Callable<Integer> {
     private void count(Line line, boolean isNew) {
         known += isNew ? 0 : 1;
         dead += line.dead() ? 1 : 0;
-        progress.at(stored.addAndGet(isNew ? 1 : 0) + known);
+        progress.update(stored.addAndGet(isNew ? 1 : 0) + known);
     }
 
-    private CommandFailure stopped(String why) {
-        progress.end();
-        return CommandFailure.runtime(why + "; " + howFar());
+    private CommandFailure partialFailure(String reason) {
+        progress.clear();
+        return CommandFailure.runtime(reason + "; " + progressText());
     }
 
-    private String howFar() {
+    private String progressText() {
         return stored + " messages are known to be stored: "
                 + (again
                         ? "a repeated import stores them again"
@@ -335,17 +337,17 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void refuse(long line, String why) {
-        refused++;
-        if (refused <= MOST_TOLD) {
-            complain("line " + line + " was not imported: " + why);
-        } else if (refused == MOST_TOLD + 1) {
-            complain("more lines were not imported; further ones are only counted");
+    private void rejectLine(long line, String reason) {
+        rejected++;
+        if (rejected <= MAX_REPORTED_LINES) {
+            warn("line " + line + " was not imported: " + reason);
+        } else if (rejected == MAX_REPORTED_LINES + 1) {
+            warn("more lines were not imported; further ones are only counted");
         }
     }
 
-    private void complain(String text) {
-        progress.end();
+    private void warn(String text) {
+        progress.clear();
         PrintWriter err = Objects.requireNonNull(spec).commandLine().getErr();
         err.println(text);
         err.flush();

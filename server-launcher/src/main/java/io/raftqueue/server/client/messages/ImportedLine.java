@@ -30,7 +30,7 @@ record ImportedLine(
         @Nullable String queue,
         String state,
         byte[] message,
-        byte[] same,
+        byte[] stableFields,
         @Nullable String key) {
     /**
      * Charset detection would take NUL bytes for UTF-16 or UTF-32, which a node rejects and for which Jackson reports
@@ -40,7 +40,7 @@ record ImportedLine(
             JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
 
     /** The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. */
-    private static final List<String> SAME =
+    private static final List<String> COPIED_FIELDS =
             List.of("payload", "payloadBase64", "contentType", "key", "group", "headers");
 
     /**
@@ -56,41 +56,41 @@ record ImportedLine(
             return new ImportedLine(null, "", message, message, null);
         }
         var sent = new LinkedHashMap<String, byte[]>();
-        SAME.forEach(name -> {
+        COPIED_FIELDS.forEach(name -> {
             byte[] value = fields.get(name);
             if (value != null) {
                 sent.put(name, value);
             }
         });
-        var same = new LinkedHashMap<>(sent);
-        same.put("id", fields.get("id"));
-        same.put("sentAt", fields.getOrDefault("sentAt", new byte[0]));
-        times(fields, sent);
+        var stableFields = new LinkedHashMap<>(sent);
+        stableFields.put("id", fields.get("id"));
+        stableFields.put("sentAt", fields.getOrDefault("sentAt", new byte[0]));
+        copyDurations(fields, sent);
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
-        return new ImportedLine(queue, state, object(sent), object(same), json);
+        return new ImportedLine(queue, state, object(sent), object(stableFields), json);
     }
 
     ImportedLine withoutKey() throws IOException {
         Map<String, byte[]> bare = fields(message);
         bare.remove("key");
-        return new ImportedLine(queue, state, object(bare), same, null);
+        return new ImportedLine(queue, state, object(bare), stableFields, null);
     }
 
     /**
      * Copies the TTL and delay. Nodes reject a delay on a grouped message, where it is a retry backoff, and a delay
      * that exceeds the TTL.
      */
-    private static void times(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
+    private static void copyDurations(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
         Duration delay = time(fields.get("delay"));
-        Duration life = time(fields.get("ttl"));
-        if (life != null) {
-            sent.put("ttl", quoted(life.isZero() ? Duration.ofMillis(1) : life));
+        Duration ttl = time(fields.get("ttl"));
+        if (ttl != null) {
+            sent.put("ttl", quoted(ttl.isZero() ? Duration.ofMillis(1) : ttl));
         }
         if (delay != null
                 && !delay.isZero()
                 && !fields.containsKey("group")
-                && (life == null || life.compareTo(delay) > 0)) {
+                && (ttl == null || ttl.compareTo(delay) > 0)) {
             sent.put("delay", quoted(delay));
         }
     }

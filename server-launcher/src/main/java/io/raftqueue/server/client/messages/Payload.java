@@ -33,7 +33,7 @@ public final class Payload {
      */
     static byte[] message(byte[] body, @Nullable String contentType, Map<String, String> fields) {
         var out = new ByteArrayOutputStream(body.length + 100);
-        byte[] bare = withoutMark(body);
+        byte[] bare = stripBom(body);
         boolean json = (contentType == null || MediaTypes.isJson(contentType)) && isJson(bare);
         if (json) {
             out.writeBytes(ascii("{\"payload\":"));
@@ -93,8 +93,8 @@ public final class Payload {
     }
 
     /** Strips a UTF-8 byte order mark. */
-    static byte[] withoutMark(byte[] text) {
-        boolean marked = text.length >= 3 && text[0] == (byte) 0xEF && text[1] == (byte) 0xBB && text[2] == (byte) 0xBF;
-        return marked ? Arrays.copyOfRange(text, 3, text.length) : text;
+    static byte[] stripBom(byte[] text) {
+        boolean hasBom = text.length >= 3 && text[0] == (byte) 0xEF && text[1] == (byte) 0xBB && text[2] == (byte) 0xBF;
+        return hasBom ? Arrays.copyOfRange(text, 3, text.length) : text;
     }
 }

@@ -2,8 +2,8 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.OfQueue;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
         customSynopsis = "queue peek QUEUE [--max=N] [--from=ID] [--state=ready|leased|delayed|dead] [OPTIONS]",
         description = "Show messages from the head of the queue without consuming them.",
         footer = {"", "Exit codes: 0 if there are messages; 3 if there are none; 1 on failure; 2 on a usage error."})
-public final class PeekCommand extends OfQueue.Some {
+public final class PeekCommand extends SingleQueueCommand.WithLimit {
     @Option(names = "--from", paramLabel = "ID", description = "Start at this message id.")
     private long from;
 
@@ -40,9 +40,9 @@ public final class PeekCommand extends OfQueue.Some {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        return new Browse(server.connect(), queue, state).print(server.output(), from, max)
+        return new Pager(server.connect(), queue, state).print(server.output(), from, max)
                 ? 0
-                : CommandFailure.NOTHING;
+                : CommandFailure.NOT_FOUND;
     }
 
     /** Shows the dead letters and their errors. */
@@ -55,7 +55,7 @@ public final class PeekCommand extends OfQueue.Some {
                 "",
                 "Exit codes: 0 if there are dead letters; 3 if there are none; 1 on failure; 2 on a usage " + "error."
             })
-    public static final class Dead extends OfQueue.Some {
+    public static final class Dead extends SingleQueueCommand.WithLimit {
         @Option(names = "--from", paramLabel = "ID", description = "Start at this message id.")
         private long from;
 
@@ -68,9 +68,9 @@ public final class PeekCommand extends OfQueue.Some {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            return new Browse(server.connect(), queue, "dead").print(server.output(), from, max)
+            return new Pager(server.connect(), queue, "dead").print(server.output(), from, max)
                     ? 0
-                    : CommandFailure.NOTHING;
+                    : CommandFailure.NOT_FOUND;
         }
     }
 
@@ -84,9 +84,9 @@ public final class PeekCommand extends OfQueue.Some {
                 "",
                 "Exit codes: 0 if there are messages; 3 if there are none; 1 on failure; 2 on a usage " + "error."
             })
-    public static final class Tail extends OfQueue.Some {
-        private static final long PAUSE_MILLIS = 500;
-        private static final Duration FOLLOWING = Duration.ofDays(1); // while no node is available
+    public static final class Tail extends SingleQueueCommand.WithLimit {
+        private static final long POLL_MILLIS = 500;
+        private static final Duration FOLLOW_RETRY_TIMEOUT = Duration.ofDays(1); // while no node is available
 
         @Option(
                 names = {"-f", "--follow"},
@@ -104,35 +104,36 @@ public final class PeekCommand extends OfQueue.Some {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             checkMax(max, follow ? 0 : 1);
-            var browse = new Browse(server.connect(), queue, null);
+            var browse = new Pager(server.connect(), queue, null);
             Output out = server.output();
-            List<Received> last = browse.last(Math.max(1, max)); // at least one, to learn where new messages start
+            List<ReceivedMessage> last =
+                    browse.last(Math.max(1, max)); // at least one, to learn where new messages start
             browse.print(out, max == 0 ? List.of() : last);
-            long next = last.isEmpty() ? 1 : Browse.after(last);
-            browse.patience(FOLLOWING);
+            long next = last.isEmpty() ? 1 : Pager.after(last);
+            browse.retryFor(FOLLOW_RETRY_TIMEOUT);
             while (follow) {
-                Thread.sleep(PAUSE_MILLIS);
-                for (List<Received> more = browse.from(next, Browse.AT_ONCE);
+                Thread.sleep(POLL_MILLIS);
+                for (List<ReceivedMessage> more = browse.from(next, Pager.PAGE_SIZE);
                         !more.isEmpty();
-                        more = browse.from(next, Browse.AT_ONCE)) {
+                        more = browse.from(next, Pager.PAGE_SIZE)) {
                     browse.print(out, more);
-                    next = Browse.after(more);
+                    next = Pager.after(more);
                 }
             }
-            return last.isEmpty() ? CommandFailure.NOTHING : 0;
+            return last.isEmpty() ? CommandFailure.NOT_FOUND : 0;
         }
     }
 
     /** Pages through a queue. */
-    private static final class Browse {
-        static final int AT_ONCE = 100;
+    private static final class Pager {
+        static final int PAGE_SIZE = 100;
 
         private ClusterClient client;
         private final String path;
         private final boolean dead;
-        private boolean headed;
+        private boolean headerPrinted;
 
-        Browse(ClusterClient client, String queue, @Nullable String state) {
+        Pager(ClusterClient client, String queue, @Nullable String state) {
             this.client = client;
             this.dead = "dead".equals(state);
             this.path = ClusterClient.queue(queue) + "/messages?"
@@ -140,22 +141,22 @@ public final class PeekCommand extends OfQueue.Some {
         }
 
         /** Returns the id that follows the last of these messages. */
-        static long after(List<Received> some) {
-            return Long.parseLong(some.get(some.size() - 1).id()) + 1;
+        static long after(List<ReceivedMessage> page) {
+            return Long.parseLong(page.get(page.size() - 1).id()) + 1;
         }
 
         /** Sets how long later requests are retried while no node is available. */
-        void patience(Duration time) {
-            client = client.patient(time);
+        void retryFor(Duration time) {
+            client = client.retryingFor(time);
         }
 
-        List<Received> from(long id, int limit) throws InterruptedException {
+        List<ReceivedMessage> from(long id, int limit) throws InterruptedException {
             ClusterClient.Request request = client.get(path + "from=" + id + "&limit=" + limit);
-            NodeClient.Answer answer = request.answer();
-            if (!answer.isSuccess()) {
-                throw request.refused(answer);
+            NodeClient.Response response = request.execute();
+            if (!response.isSuccess()) {
+                throw request.toFailure(response);
             }
-            return Received.of(answer);
+            return ReceivedMessage.of(response);
         }
 
         /** Prints up to {@code max} messages. Returns whether there were any. */
@@ -164,19 +165,19 @@ public final class PeekCommand extends OfQueue.Some {
             long next = Math.max(1, from);
             int shown = 0;
             while (shown < max) {
-                List<Received> some = from(next, Math.min(AT_ONCE, max - shown));
-                if (some.isEmpty()) {
+                List<ReceivedMessage> page = from(next, Math.min(PAGE_SIZE, max - shown));
+                if (page.isEmpty()) {
                     break;
                 }
-                print(out, some);
-                shown += some.size();
-                next = after(some);
+                print(out, page);
+                shown += page.size();
+                next = after(page);
             }
             return shown > 0;
         }
 
         /** Returns the newest messages. Nodes only page forward, so the end is found by binary search. */
-        List<Received> last(int max) throws InterruptedException {
+        List<ReceivedMessage> last(int max) throws InterruptedException {
             long below = 1; // there may be messages at or after this id
             long step = 1;
             while (!from(below + step, 1).isEmpty()) {
@@ -192,61 +193,61 @@ public final class PeekCommand extends OfQueue.Some {
                     below = middle;
                 }
             }
-            List<Received> found = List.of();
+            List<ReceivedMessage> found = List.of();
             for (long back = max; ; back *= 2) { // removed messages leave gaps in the ids
                 long begin = Math.max(1, above - back);
-                List<Received> some = all(begin, above);
-                found = some.subList(Math.max(0, some.size() - max), some.size());
-                if (found.size() == max || begin == 1 || back > 100L * AT_ONCE) {
+                List<ReceivedMessage> page = all(begin, above);
+                found = page.subList(Math.max(0, page.size() - max), page.size());
+                if (found.size() == max || begin == 1 || back > 100L * PAGE_SIZE) {
                     return found;
                 }
             }
         }
 
-        private List<Received> all(long begin, long end) throws InterruptedException {
-            var all = new ArrayList<Received>();
+        private List<ReceivedMessage> all(long begin, long end) throws InterruptedException {
+            var all = new ArrayList<ReceivedMessage>();
             long next = begin;
             while (next < end) {
-                List<Received> some = from(next, AT_ONCE);
-                if (some.isEmpty()) {
+                List<ReceivedMessage> page = from(next, PAGE_SIZE);
+                if (page.isEmpty()) {
                     break;
                 }
-                all.addAll(some);
-                next = after(some);
+                all.addAll(page);
+                next = after(page);
             }
             return all;
         }
 
-        void print(Output out, List<Received> some) {
+        void print(Output out, List<ReceivedMessage> page) {
             if (out.isJson()) {
-                out.lines(some.stream().map(Received::line).toList());
+                out.lines(page.stream().map(ReceivedMessage::line).toList());
                 return;
             }
             var rows = new ArrayList<List<String>>();
-            if (!headed && !some.isEmpty()) {
-                headed = true;
+            if (!headerPrinted && !page.isEmpty()) {
+                headerPrinted = true;
                 rows.add(
                         dead
                                 ? List.of("ID", "AGE", "DELIVERIES", "REASON", "ERROR", "BODY")
                                 : List.of("ID", "AGE", "STATE", "DELIVERIES", "BODY"));
             }
-            for (Received each : some) {
-                String deliveries = Output.orDash(each.text("deliveryCount"));
+            for (ReceivedMessage message : page) {
+                String deliveries = Output.orDash(message.text("deliveryCount"));
                 rows.add(
                         dead
                                 ? List.of(
-                                        each.id(),
-                                        each.ago("sentAt"),
+                                        message.id(),
+                                        message.ago("sentAt"),
                                         deliveries,
-                                        each.text("reason"),
-                                        Output.orDash(Received.harmless(each.text("error"))),
-                                        each.shown(false))
+                                        message.text("reason"),
+                                        Output.orDash(ReceivedMessage.escapeControls(message.text("error"))),
+                                        message.displayText(false))
                                 : List.of(
-                                        each.id(),
-                                        each.ago("sentAt"),
-                                        each.text("state"),
+                                        message.id(),
+                                        message.ago("sentAt"),
+                                        message.text("state"),
                                         deliveries,
-                                        each.shown(false)));
+                                        message.displayText(false)));
             }
             if (!rows.isEmpty()) {
                 out.lines(Output.table(rows));

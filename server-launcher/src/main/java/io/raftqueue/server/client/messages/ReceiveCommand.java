@@ -1,10 +1,10 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.server.client.OfQueue;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
         description = "Receive and print messages. Each is removed only after it is written, so a closed pipe "
                 + "loses none. To process messages, use \"queue work\".",
         footer = {"", "Exit codes: 0 if a message was received; 3 if none was; 1 on failure; 2 on a usage error."})
-public final class ReceiveCommand extends OfQueue.Some {
-    private static final int AT_ONCE = 100;
+public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
+    private static final int BATCH_SIZE = 100;
 
     @Option(
             names = "--wait",
@@ -43,48 +43,49 @@ public final class ReceiveCommand extends OfQueue.Some {
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration patience = Given.time("--wait", wait, Duration.ZERO, TimeLimits.LONGEST_WAIT);
+        Duration maxWait = OptionValue.duration("--wait", wait, Duration.ZERO, TimeLimits.MAX_WAIT);
         checkMax(max, 1);
-        var leases = new HeldLeases(server.connect(), queue, HeldLeases.USUAL, Duration.ofSeconds(30));
-        leases.endOnSignal();
+        var leases = new HeldLeases(server.connect(), queue, HeldLeases.DEFAULT_LEASE, Duration.ofSeconds(30));
+        leases.exitOnSignal();
         Output out = server.output();
         // The reader of a pipe may exit after any message, and the next one must then stay in the queue.
-        int step = Output.isFollowed() ? 1 : AT_ONCE;
+        int batchSize = Output.isPiped() ? 1 : BATCH_SIZE;
         int received = 0;
         while (received < max) {
-            List<Received> some =
-                    leases.lease(Math.min(step, max - received), received == 0 ? patience : Duration.ZERO);
-            if (some.isEmpty()) {
+            List<ReceivedMessage> batch =
+                    leases.lease(Math.min(batchSize, max - received), received == 0 ? maxWait : Duration.ZERO);
+            if (batch.isEmpty()) {
                 break;
             }
-            print(leases, out, some, received == 0);
-            received += some.size();
+            print(leases, out, batch, received == 0);
+            received += batch.size();
         }
-        return leases.ending() != 0 ? leases.ending() : received == 0 ? CommandFailure.NOTHING : 0;
+        return leases.signalExitCode() != 0 ? leases.signalExitCode() : received == 0 ? CommandFailure.NOT_FOUND : 0;
     }
 
     /** Prints the messages and acks the printed ones, even if the disk fills up before the last one. */
-    private void print(HeldLeases leases, Output out, List<Received> some, boolean first) throws InterruptedException {
-        List<String> table = bodyOnly || out.isJson() ? List.of() : table(some, first);
+    private void print(HeldLeases leases, Output out, List<ReceivedMessage> batch, boolean first)
+            throws InterruptedException {
+        List<String> table = bodyOnly || out.isJson() ? List.of() : table(batch, first);
         int printed = 0;
         try {
-            for (Received each : some) {
+            for (ReceivedMessage message : batch) {
                 if (bodyOnly) {
-                    out.bytes(each.bytes());
+                    out.bytes(message.bytes());
                 } else {
-                    out.line(table.isEmpty() ? each.line() : table.get(printed));
+                    out.line(table.isEmpty() ? message.line() : table.get(printed));
                 }
                 printed++;
             }
         } finally {
-            leases.giveBack(some.subList(printed, some.size()));
+            leases.release(batch.subList(printed, batch.size()));
             if (printed > 0) {
-                remove(leases, some.subList(0, printed));
+                ack(leases, batch.subList(0, printed));
             }
         }
     }
 
-    private static void remove(HeldLeases leases, List<Received> printed) throws InterruptedException {
+    private static void ack(HeldLeases leases, List<ReceivedMessage> printed) throws InterruptedException {
         try {
             leases.ackAll(printed);
         } catch (CommandFailure e) {
@@ -93,10 +94,10 @@ public final class ReceiveCommand extends OfQueue.Some {
     }
 
     /** Returns one string per message; the first includes the table header. */
-    private static List<String> table(List<Received> some, boolean first) {
+    private static List<String> table(List<ReceivedMessage> batch, boolean first) {
         var rows = new ArrayList<List<String>>();
         rows.add(List.of("ID", "AGE", "BODY"));
-        some.forEach(each -> rows.add(List.of(each.id(), each.ago("sentAt"), each.shown(true))));
+        batch.forEach(message -> rows.add(List.of(message.id(), message.ago("sentAt"), message.displayText(true))));
         List<String> lines = Output.table(rows);
         if (first) {
             lines.set(1, lines.get(0) + System.lineSeparator() + lines.get(1));

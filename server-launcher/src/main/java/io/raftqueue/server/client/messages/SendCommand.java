@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
 import io.raftqueue.server.client.terminal.Signals;
@@ -86,13 +86,13 @@ public final class SendCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    private final Object batchUnderWay = new Object();
+    private final Object batchLock = new Object();
     private final AtomicInteger signals = new AtomicInteger();
 
     private long sent;
 
     /** Volatile because the handler of a second signal reads it without waiting for the batch in flight. */
-    private volatile long throughLine;
+    private volatile long lastStoredLine;
 
     @GuardedBy("batchUnderWay")
     private boolean failed;
@@ -107,7 +107,7 @@ public final class SendCommand implements Callable<Integer> {
         }
         Map<String, String> fields = fields();
         message = "-".equals(message) ? null : message; // the conventional name for stdin
-        var batches = new BatchSender(server.connect().patient(Duration.ofSeconds(30)), queue);
+        var sender = new BatchSender(server.connect().retryingFor(Duration.ofSeconds(30)), queue);
         if (message != null && !whole) {
             byte[] body = message.getBytes(StandardCharsets.UTF_8);
             if (message.indexOf('\uFFFD') >= 0) {
@@ -115,27 +115,27 @@ public final class SendCommand implements Callable<Integer> {
                         "the message has characters that Java cannot read in this locale: set LC_ALL=C.UTF-8, or "
                                 + "send it on stdin, as in printf %s ... | queue send " + queue);
             }
-            one(batches, body, fields);
+            sendOne(sender, body, fields);
         } else if (message != null) {
             throw CommandFailure.usage(
                     "--whole reads the message from stdin: remove either " + message + " or --whole");
         } else if (whole) {
-            one(batches, System.in.readAllBytes(), fields);
+            sendOne(sender, System.in.readAllBytes(), fields);
         } else {
-            lines(batches, System.in, fields);
+            sendLines(sender, System.in, fields);
         }
         return 0;
     }
 
-    private void one(BatchSender batches, byte[] body, Map<String, String> fields) throws InterruptedException {
+    private void sendOne(BatchSender sender, byte[] body, Map<String, String> fields) throws InterruptedException {
         if (key != null) {
             fields.put("key", Payload.quoted(key));
         }
         List<String> ids;
         try {
-            ids = batches.send(List.of(Payload.message(body, contentType, fields)));
+            ids = sender.send(List.of(Payload.message(body, contentType, fields)));
         } catch (CommandFailure e) {
-            throw !e.isInDoubt()
+            throw !e.isOutcomeUnknown()
                     ? e
                     : CommandFailure.runtime("the message may or may not be stored: " + CommandFailure.oneLine(e) + "; "
                             + (key == null
@@ -143,7 +143,7 @@ public final class SendCommand implements Callable<Integer> {
                                     : "send it again with the same key"));
         }
         Output out = server.output();
-        out.done(out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0));
+        out.printResult(out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0));
     }
 
     private Map<String, String> fields() {
@@ -151,8 +151,8 @@ public final class SendCommand implements Callable<Integer> {
         if (group != null) {
             fields.put("group", Payload.quoted(group));
         }
-        time(fields, "delay", delay);
-        time(fields, "ttl", ttl);
+        putDuration(fields, "delay", delay);
+        putDuration(fields, "ttl", ttl);
         if (!headers.isEmpty()) {
             var json = JsonNodeFactory.instance.objectNode();
             headers.forEach(json::put);
@@ -161,9 +161,9 @@ public final class SendCommand implements Callable<Integer> {
         return fields;
     }
 
-    private static void time(Map<String, String> fields, String name, @Nullable String value) {
+    private static void putDuration(Map<String, String> fields, String name, @Nullable String value) {
         if (value != null) {
-            Duration unused = Given.time("--" + name, value, Duration.ZERO, TimeLimits.LONGEST_DELAY);
+            Duration unused = OptionValue.duration("--" + name, value, Duration.ZERO, TimeLimits.MAX_DELAY);
             fields.put(name, Payload.quoted(value));
         }
     }
@@ -171,19 +171,20 @@ public final class SendCommand implements Callable<Integer> {
     /**
      * Sends whatever input is available, so that a slow source such as {@code tail -f} does not wait for a full batch.
      */
-    void lines(BatchSender batches, InputStream in, Map<String, String> fields)
+    void sendLines(BatchSender sender, InputStream in, Map<String, String> fields)
             throws IOException, InterruptedException {
         if (Output.isTerminal(0)) {
-            complain("each line is a message; press Ctrl-D to finish");
+            warn("each line is a message; press Ctrl-D to finish");
         }
-        var lines = new Lines(in);
-        throughLine = skip;
-        Signals.hear(signal -> {
+        var lines = new LineReader(in);
+        lastStoredLine = skip;
+        Signals.onSignal(signal -> {
             if (signals.incrementAndGet() > 1) {
-                complain("stopped during a batch: " + howFar() + ", but up to 1,000 further lines may also be stored");
+                warn("stopped during a batch: " + progressText()
+                        + ", but up to 1,000 further lines may also be stored");
                 Runtime.getRuntime().halt(CommandFailure.RUNTIME);
             }
-            synchronized (batchUnderWay) { // wait for the batch in flight, so that the reported line is accurate
+            synchronized (batchLock) { // wait for the batch in flight, so that the reported line is accurate
                 if (!failed) { // otherwise the command is exiting anyway, and reports whether that batch may be stored
                     stop();
                 }
@@ -195,8 +196,8 @@ public final class SendCommand implements Callable<Integer> {
             var batch = new ArrayList<byte[]>();
             var numbers = new ArrayList<Long>();
             long bytes = 0;
-            while (batch.size() < BatchSender.MESSAGES
-                    && bytes < BatchSender.BYTES
+            while (batch.size() < BatchSender.MAX_MESSAGES
+                    && bytes < BatchSender.MAX_BYTES
                     && (batch.isEmpty() || lines.hasMore())) {
                 byte[] line = lines.next();
                 if (line == null) {
@@ -204,80 +205,80 @@ public final class SendCommand implements Callable<Integer> {
                     break;
                 }
                 if (lines.number() > skip && line.length > 0) {
-                    var own = new LinkedHashMap<>(fields);
+                    var lineFields = new LinkedHashMap<>(fields);
                     if (key != null) {
-                        own.put("key", Payload.quoted(key + "-" + lines.number()));
+                        lineFields.put("key", Payload.quoted(key + "-" + lines.number()));
                     }
-                    byte[] encoded = Payload.message(line, contentType, own);
+                    byte[] encoded = Payload.message(line, contentType, lineFields);
                     batch.add(encoded);
                     numbers.add(lines.number());
                     bytes += encoded.length; // includes the headers, which every message carries
                 }
             }
             try {
-                store(batches, batch, numbers);
+                store(sender, batch, numbers);
             } catch (CommandFailure e) {
-                progress.end();
+                progress.clear();
                 throw e;
             }
-            progress.at(sent);
+            progress.update(sent);
         }
-        progress.end();
+        progress.clear();
         Output out = server.output();
-        out.done(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+        out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
     }
 
     /** Stores a batch, splitting it in half if the queue lacks capacity. Only a single line waits for capacity. */
-    private void store(BatchSender batches, List<byte[]> batch, List<Long> lines) throws InterruptedException {
+    private void store(BatchSender sender, List<byte[]> batch, List<Long> lines) throws InterruptedException {
         int size = batch.size();
-        if (size > 0 && !storeWhole(batches, batch, lines.get(size - 1))) {
-            store(batches, batch.subList(0, size / 2), lines.subList(0, size / 2));
-            store(batches, batch.subList(size / 2, size), lines.subList(size / 2, size));
+        if (size > 0 && !storeWhole(sender, batch, lines.get(size - 1))) {
+            store(sender, batch.subList(0, size / 2), lines.subList(0, size / 2));
+            store(sender, batch.subList(size / 2, size), lines.subList(size / 2, size));
         }
     }
 
-    private boolean storeWhole(BatchSender batches, List<byte[]> batch, long lastLine) throws InterruptedException {
-        synchronized (batchUnderWay) {
+    private boolean storeWhole(BatchSender sender, List<byte[]> batch, long lastLine) throws InterruptedException {
+        synchronized (batchLock) {
             if (signals.get() > 0) { // the lock is unfair, so the signal handler could wait for many batches
                 stop();
             }
             try {
-                if (batches.send(batch).isEmpty()) {
+                if (sender.send(batch).isEmpty()) {
                     return false;
                 }
             } catch (CommandFailure e) {
                 failed = true;
-                throw stopped(e, lastLine);
+                throw partialFailure(e, lastLine);
             }
             sent += batch.size();
-            throughLine = lastLine;
+            lastStoredLine = lastLine;
             return true;
         }
     }
 
     private void stop() {
-        complain("stopped: " + howFar());
+        warn("stopped: " + progressText());
         Runtime.getRuntime().halt(CommandFailure.RUNTIME);
     }
 
-    private CommandFailure stopped(CommandFailure cause, long lastLine) {
-        String these = "lines " + (throughLine + 1) + " to " + lastLine;
-        String why = CommandFailure.oneLine(cause) + "; ";
-        if (!cause.isInDoubt()) {
-            return CommandFailure.runtime(these + " were not sent: " + why + howFar());
+    private CommandFailure partialFailure(CommandFailure cause, long lastLine) {
+        String range = "lines " + (lastStoredLine + 1) + " to " + lastLine;
+        String reason = CommandFailure.oneLine(cause) + "; ";
+        if (!cause.isOutcomeUnknown()) {
+            return CommandFailure.runtime(range + " were not sent: " + reason + progressText());
         }
-        return CommandFailure.runtime(these + " may or may not be stored: " + why
-                + (throughLine == 0 ? "send them again" : howFar())
+        return CommandFailure.runtime(range + " may or may not be stored: " + reason
+                + (lastStoredLine == 0 ? "send them again" : progressText())
                 + (key == null ? " if they are not in the queue" : ", with the same key"));
     }
 
-    private String howFar() {
-        return throughLine == 0
+    private String progressText() {
+        return lastStoredLine == 0
                 ? "nothing was sent"
-                : "everything up to line " + throughLine + " is stored, so resume with --skip=" + throughLine;
+                : "everything up to line " + lastStoredLine + " is stored, so resume with --skip=" + lastStoredLine;
     }
 
-    private void complain(String line) {
+    private void warn(String line) {
         var err = Objects.requireNonNull(spec).commandLine().getErr();
         err.println(line);
         err.flush();

@@ -16,18 +16,18 @@ public final class CommandFailure extends RuntimeException {
      * The exit code for an empty result, such as no message or no such queue, so that a script can tell it from a
      * failure.
      */
-    public static final int NOTHING = 3;
+    public static final int NOT_FOUND = 3;
 
     private final int exitCode;
-    private final String cure;
+    private final String remedy;
     private boolean temporary;
-    private boolean ofContent;
-    private boolean inDoubt;
+    private boolean causedByContent;
+    private boolean outcomeUnknown;
 
-    private CommandFailure(int exitCode, String message, String cure) {
+    private CommandFailure(int exitCode, String message, String remedy) {
         super(message);
         this.exitCode = exitCode;
-        this.cure = cure;
+        this.remedy = remedy;
     }
 
     public static CommandFailure usage(String message) {
@@ -39,8 +39,8 @@ public final class CommandFailure extends RuntimeException {
      *
      * @param remedy commands to run, printed after the usage help so that they stay visible
      */
-    public static CommandFailure usage(String message, List<String> cure) {
-        return new CommandFailure(USAGE, message, String.join("\n", cure));
+    public static CommandFailure usage(String message, List<String> remedy) {
+        return new CommandFailure(USAGE, message, String.join("\n", remedy));
     }
 
     public static CommandFailure runtime(String message) {
@@ -55,23 +55,23 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Marks the failure as caused by the message content: other messages may still be accepted. */
-    public CommandFailure ofContent() {
-        ofContent = true;
+    public CommandFailure causedByContent() {
+        causedByContent = true;
         return this;
     }
 
-    public boolean isOfContent() {
-        return ofContent;
+    public boolean isCausedByContent() {
+        return causedByContent;
     }
 
     /** Records whether the failed operation may have been applied. */
-    public CommandFailure inDoubt(boolean mayBeDone) {
-        inDoubt = mayBeDone;
+    public CommandFailure outcomeUnknown(boolean unknown) {
+        outcomeUnknown = unknown;
         return this;
     }
 
-    public boolean isInDoubt() {
-        return inDoubt;
+    public boolean isOutcomeUnknown() {
+        return outcomeUnknown;
     }
 
     public boolean isTemporary() {
@@ -79,8 +79,8 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Returns a failure for an empty result. */
-    public static CommandFailure nothing(String message) {
-        return new CommandFailure(NOTHING, message, "");
+    public static CommandFailure notFound(String message) {
+        return new CommandFailure(NOT_FOUND, message, "");
     }
 
     /** Ends the command immediately and silently, with exit code 0. */
@@ -89,8 +89,8 @@ public final class CommandFailure extends RuntimeException {
     }
 
     /** Returns the commands to run; empty if there are none. */
-    public String cure() {
-        return cure;
+    public String remedy() {
+        return remedy;
     }
 
     public int exitCode() {

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Prints results as tables on a terminal and as JSON lines otherwise. If the reader closes the pipe, as {@code head}
+ * Prints results as tables on a terminal and as JSON lines otherwise. If the reader closes the pipe, as {@code header}
  * does, the command ends silently.
  */
 public final class Output {
-    private static final int TYPE = 0xF000;
+    private static final int FILE_TYPE_MASK = 0xF000;
     private static final int PIPE = 0x1000;
     private static final int SOCKET = 0xC000;
 
@@ -85,10 +85,10 @@ public final class Output {
     }
 
     /** Prints the table, unless the format is JSON. */
-    public void table(List<String> head, List<List<String>> rows) {
+    public void table(List<String> header, List<List<String>> rows) {
         if (!json) {
             var all = new ArrayList<List<String>>();
-            all.add(head);
+            all.add(header);
             all.addAll(rows);
             table(all).forEach(out::println);
             flush();
@@ -120,7 +120,7 @@ public final class Output {
         try {
             new FileOutputStream(FileDescriptor.out).write(body);
         } catch (IOException e) {
-            throw unwritten();
+            throw writeFailure();
         }
         line("");
     }
@@ -135,7 +135,7 @@ public final class Output {
      * Prints the result of a completed operation. Never fails the command, because a script would then repeat the
      * operation.
      */
-    public void done(String line) {
+    public void printResult(String line) {
         try {
             line(line);
         } catch (CommandFailure e) {
@@ -152,20 +152,20 @@ public final class Output {
      */
     private void flush() {
         if (out.checkError()) {
-            throw unwritten();
+            throw writeFailure();
         }
     }
 
-    private static CommandFailure unwritten() {
-        return isFollowed()
+    private static CommandFailure writeFailure() {
+        return isPiped()
                 ? CommandFailure.quiet()
                 : CommandFailure.runtime("stdout cannot be written: free up disk space, or redirect it elsewhere");
     }
 
     /** Whether stdout is a pipe or socket, whose reader may exit at any time. */
-    public static boolean isFollowed() {
+    public static boolean isPiped() {
         try {
-            int type = (Integer) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & TYPE;
+            int type = (Integer) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & FILE_TYPE_MASK;
             return type == PIPE || type == SOCKET;
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
             return false;
@@ -173,7 +173,7 @@ public final class Output {
     }
 
     /** Formats an approximate duration with a single unit. */
-    public static String about(long millis) {
+    public static String approximate(long millis) {
         long[] units = {86_400_000, 3_600_000, 60_000, 1_000};
         String names = "dhms";
         for (int i = 0; i < units.length; i++) {

@@ -29,29 +29,30 @@ public final class Signals {
      *
      * @param listener receives the signal name, on a separate thread
      */
-    public static void hear(Consumer<String> heard) {
+    public static void onSignal(Consumer<String> listener) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
             Object ignored = handler.getField("SIG_IGN").get(null);
             var handle = signal.getMethod("handle", signal, handler);
             for (String name : NAMES) {
-                InvocationHandler each = (proxy, method, arguments) -> switch (method.getName()) {
+                InvocationHandler invocationHandler = (proxy, method, arguments) -> switch (method.getName()) {
                     case "handle" -> {
-                        heard.accept(name);
+                        listener.accept(name);
                         yield null;
                     }
                     case "hashCode" -> System.identityHashCode(proxy);
                     case "equals" -> proxy == arguments[0];
                     default -> name;
                 };
-                Object given = signal.getConstructor(String.class).newInstance(name);
-                Object before = handle.invoke(
+                Object instance = signal.getConstructor(String.class).newInstance(name);
+                Object previous = handle.invoke(
                         null,
-                        given,
-                        Proxy.newProxyInstance(Signals.class.getClassLoader(), new Class<?>[] {handler}, each));
-                if (before == ignored) { // keep ignoring it, as set up by nohup or by a shell for background jobs
-                    handle.invoke(null, given, ignored);
+                        instance,
+                        Proxy.newProxyInstance(
+                                Signals.class.getClassLoader(), new Class<?>[] {handler}, invocationHandler));
+                if (previous == ignored) { // keep ignoring it, as set up by nohup or by a shell for background jobs
+                    handle.invoke(null, instance, ignored);
                 }
             }
         } catch (ReflectiveOperationException e) {

@@ -6,12 +6,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.OfQueue;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.messages.HeldLeases;
-import io.raftqueue.server.client.messages.Received;
+import io.raftqueue.server.client.messages.ReceivedMessage;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import io.raftqueue.server.client.terminal.Given;
+import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Signals;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,21 +49,21 @@ import picocli.CommandLine.Spec;
                     + "releases their messages immediately."
         },
         footer = {"", "Exit codes: 0 after a signal or with --until-empty; 1 on failure; 2 on a usage error."})
-public final class WorkCommand extends OfQueue {
-    private static final Duration WAIT = Duration.ofSeconds(2);
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+public final class WorkCommand extends SingleQueueCommand {
+    private static final Duration POLL_WAIT = Duration.ofSeconds(2);
+    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(10);
     private static final long PAUSE_MILLIS = 500;
-    private static final Duration SHORTEST = Duration.ofSeconds(1);
+    private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
 
     /** The longest duration that fits in a long of nanoseconds. */
-    private static final Duration LONGEST_TIMEOUT = Duration.ofDays(NANOSECONDS.toDays(Long.MAX_VALUE));
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(NANOSECONDS.toDays(Long.MAX_VALUE));
 
     /**
      * Signals this close together count as one: some parent programs forward a signal that this process also received.
      */
-    private static final long ONE_SIGNAL_NANOS = 500_000_000;
+    private static final long SIGNAL_DEBOUNCE_NANOS = 500_000_000;
 
-    private static final Duration UNTIL_KILL = Duration.ofSeconds(5);
+    private static final Duration KILL_GRACE_PERIOD = Duration.ofSeconds(5);
 
     @Parameters(
             index = "1..*",
@@ -97,85 +97,86 @@ public final class WorkCommand extends OfQueue {
     @Spec
     private @Nullable CommandSpec spec;
 
-    private final ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor(task -> {
         var thread = new Thread(task, "clock");
         thread.setDaemon(true);
         return thread;
     });
-    private final Set<Working> running = ConcurrentHashMap.newKeySet();
+    private final Set<MessageProcess> running = ConcurrentHashMap.newKeySet();
     private volatile boolean stopping;
     /** Whether the command has been executed successfully at least once, whatever its result. */
-    private volatile boolean ran;
+    private volatile boolean everRan;
 
     @GuardedBy("this")
     private long lastSignal;
 
-    private @Nullable String trouble;
+    private @Nullable String lastError;
     private volatile @Nullable CommandFailure failure;
 
     @Override
     public @Nullable Integer call() throws InterruptedException {
-        Duration lease = Given.time("--lease", leaseText, TimeLimits.SHORTEST_LEASE, TimeLimits.LONGEST_LEASE);
-        Duration timeout = Given.time("--timeout", timeoutText, SHORTEST, LONGEST_TIMEOUT);
+        Duration lease = OptionValue.duration("--lease", leaseText, TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE);
+        Duration timeout = OptionValue.duration("--timeout", timeoutText, MIN_TIMEOUT, MAX_TIMEOUT);
         if (parallel < 1) {
             throw CommandFailure.usage("--parallel=" + parallel + " is invalid: use 1 or more");
         }
-        if (Children.find(command.get(0)) == null) {
+        if (ChildProcesses.find(command.get(0)) == null) {
             throw CommandFailure.runtime(
                     "cannot find executable " + command.get(0) + ": check its name and permissions");
         }
-        var leases = new HeldLeases(server.connect(), queue, lease, PATIENCE);
+        var leases = new HeldLeases(server.connect(), queue, lease, RETRY_TIMEOUT);
         var free = new Semaphore(parallel);
-        try (var children = new Children()) {
-            Signals.hear(signal -> signalled(signal, children));
+        try (var children = new ChildProcesses()) {
+            Signals.onSignal(signal -> onSignal(signal, children));
             while (!stopping) {
                 free.acquire();
-                int places = 1 + free.drainPermits();
-                boolean idle = places == parallel;
-                List<Received> some = stopping ? List.of() : lease(leases, places, idle && untilEmpty);
-                free.release(places - some.size());
-                for (Received each : some) {
-                    begin(leases, children, free, timeout, each);
+                int slots = 1 + free.drainPermits();
+                boolean idle = slots == parallel;
+                List<ReceivedMessage> batch = stopping ? List.of() : lease(leases, slots, idle && untilEmpty);
+                free.release(slots - batch.size());
+                for (ReceivedMessage item : batch) {
+                    startHandler(leases, children, free, timeout, item);
                 }
-                if (some.isEmpty() && untilEmpty && idle && trouble == null) {
+                if (batch.isEmpty() && untilEmpty && idle && lastError == null) {
                     break;
                 }
             }
             free.acquire(parallel);
         }
-        CommandFailure why = failure;
-        if (why != null) {
-            throw why;
+        CommandFailure reason = failure;
+        if (reason != null) {
+            throw reason;
         }
         return 0;
     }
 
     /** Leases messages. Returns none while the cluster is temporarily unavailable. */
-    private List<Received> lease(HeldLeases leases, int places, boolean atOnce) throws InterruptedException {
+    private List<ReceivedMessage> lease(HeldLeases leases, int slots, boolean noWait) throws InterruptedException {
         try {
-            List<Received> some = leases.lease(Math.min(100, places), atOnce ? Duration.ZERO : WAIT);
-            if (trouble != null) {
-                say("resumed");
-                trouble = null;
+            List<ReceivedMessage> batch = leases.lease(Math.min(100, slots), noWait ? Duration.ZERO : POLL_WAIT);
+            if (lastError != null) {
+                log("resumed");
+                lastError = null;
             }
-            return some;
+            return batch;
         } catch (CommandFailure e) {
-            boolean noQueue = e.exitCode() == CommandFailure.NOTHING;
+            boolean noQueue = e.exitCode() == CommandFailure.NOT_FOUND;
             if (!noQueue && !e.isTemporary()) {
                 stopping = true; // running commands finish first
                 failure = e;
                 return List.of();
             }
-            if (!noQueue && trouble == null) {
-                trouble = CommandFailure.oneLine(e);
-                say("waiting: " + trouble);
+            if (!noQueue && lastError == null) {
+                lastError = CommandFailure.oneLine(e);
+                log("waiting: " + lastError);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
             return List.of();
         }
     }
 
-    private void begin(HeldLeases leases, Children children, Semaphore free, Duration timeout, Received message) {
+    private void startHandler(
+            HeldLeases leases, ChildProcesses children, Semaphore free, Duration timeout, ReceivedMessage message) {
         // The thread lives as long as the command.
         new Thread(
                         () -> {
@@ -184,7 +185,7 @@ public final class WorkCommand extends OfQueue {
                             } catch (InterruptedException e) {
                                 Thread.currentThread().interrupt();
                             } catch (CommandFailure e) {
-                                say("message " + message.id() + " may be redelivered: " + CommandFailure.oneLine(e));
+                                log("message " + message.id() + " may be redelivered: " + CommandFailure.oneLine(e));
                             } finally {
                                 free.release();
                             }
@@ -193,75 +194,79 @@ public final class WorkCommand extends OfQueue {
                 .start();
     }
 
-    private void handle(HeldLeases leases, Children children, Duration timeout, Received message)
+    private void handle(HeldLeases leases, ChildProcesses children, Duration timeout, ReceivedMessage message)
             throws InterruptedException {
         if (stopping) {
             leases.settle(message, "release");
             return;
         }
-        Working working;
+        MessageProcess process;
         try {
-            working = Working.start(children, command, queue, message);
+            process = MessageProcess.start(children, command, queue, message);
         } catch (IOException e) {
-            say(CommandFailure.oneLine(e));
+            log(CommandFailure.oneLine(e));
             leases.settle(message, "nack?error=" + ClusterClient.encoded(CommandFailure.oneLine(e)));
             return;
         }
-        running.add(working);
-        String late = "timed out after " + TimeText.of(timeout);
-        Future<?> end = clock.scheduleWithFixedDelay(
-                () -> end(working, children, late, false), timeout.toNanos(), UNTIL_KILL.toNanos(), NANOSECONDS);
+        running.add(process);
+        String timeoutReason = "timed out after " + TimeText.of(timeout);
+        Future<?> termination = scheduler.scheduleWithFixedDelay(
+                () -> terminate(process, children, timeoutReason, false),
+                timeout.toNanos(),
+                KILL_GRACE_PERIOD.toNanos(),
+                NANOSECONDS);
         String outcome;
         try {
-            outcome = working.outcome();
+            outcome = process.awaitOutcome();
         } finally {
-            end.cancel(false);
-            running.remove(working);
-            children.ended(working.process());
+            termination.cancel(false);
+            running.remove(process);
+            children.onExit(process.process());
         }
-        ran |= working.notRun().isEmpty();
-        if (!ran) { // the message is not at fault
+        everRan |= process.execFailure().isEmpty();
+        if (!everRan) { // the message is not at fault
             outcome = "release";
-            failure = CommandFailure.runtime(command.get(0) + " cannot be run (" + working.notRun()
+            failure = CommandFailure.runtime(command.get(0) + " cannot be run (" + process.execFailure()
                     + "): fix the command; its messages were released");
         }
-        if (!ran || working.isUnheard()) { // otherwise all other messages would fail too
+        if (!everRan || process.isStdoutClosed()) { // otherwise all other messages would fail too
             stopping = true;
         }
         if (!leases.settle(message, outcome)) {
-            say("message " + message.id() + " was redelivered while the command ran: it may be processed twice");
+            log("message " + message.id() + " was redelivered while the command ran: it may be processed twice");
         }
     }
 
     /** Sends SIGTERM on the first call, and SIGKILL on later calls. */
-    private static void end(Working working, Children children, String why, boolean againAtOnce) {
-        boolean again = working.isEnded();
-        working.ended(why, againAtOnce);
-        children.signal(working.process(), again);
+    private static void terminate(
+            MessageProcess process, ChildProcesses children, String reason, boolean redeliverNow) {
+        boolean kill = process.isTerminated();
+        process.markTerminated(reason, redeliverNow);
+        children.signal(process.process(), kill);
     }
 
-    private synchronized void signalled(String signal, Children children) {
+    private synchronized void onSignal(String signal, ChildProcesses children) {
         long now = System.nanoTime();
         boolean first = !stopping;
-        boolean same = now - lastSignal < ONE_SIGNAL_NANOS || signal.equals("HUP");
+        boolean same = now - lastSignal < SIGNAL_DEBOUNCE_NANOS || signal.equals("HUP");
         lastSignal = now;
         stopping = true;
         if (first && !running.isEmpty()) {
-            say("stopping: waiting for " + running.size() + " running; a second signal stops them");
+            log("stopping: waiting for " + running.size() + " running; a second signal stops them");
         } else if (!first && !same) {
-            Runnable end = () -> running.forEach(each -> end(each, children, "stopped", true));
-            end.run();
-            Future<?> unused = clock.schedule(end, UNTIL_KILL.toNanos(), NANOSECONDS);
-            Future<?> unusedToo = clock.schedule(this::giveUp, 3 * UNTIL_KILL.toNanos(), NANOSECONDS);
+            Runnable termination = () -> running.forEach(item -> terminate(item, children, "stopped", true));
+            termination.run();
+            Future<?> unused = scheduler.schedule(termination, KILL_GRACE_PERIOD.toNanos(), NANOSECONDS);
+            Future<?> unusedToo = scheduler.schedule(this::giveUp, 3 * KILL_GRACE_PERIOD.toNanos(), NANOSECONDS);
         }
     }
 
     private void giveUp() {
-        say("no node responds: unreleased messages are redelivered when their leases expire");
+        log("no node responds: unreleased messages are redelivered when their leases expire");
         Runtime.getRuntime().halt(CommandFailure.RUNTIME);
     }
 
-    private void say(String line) {
+    private void log(String line) {
         var err = Objects.requireNonNull(spec).commandLine().getErr();
         err.println("queue work " + queue + ": " + line);
         err.flush();

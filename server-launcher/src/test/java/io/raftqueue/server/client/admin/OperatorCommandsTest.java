@@ -7,7 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.log.BackupReader;
-import io.raftqueue.server.client.Typed;
+import io.raftqueue.server.client.CommandRun;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -51,8 +51,8 @@ class OperatorCommandsTest {
         node.close();
     }
 
-    private static Typed queue(String... arguments) {
-        return Typed.queue(Map.of("RAFTQUEUE_SERVER", http.address(), "HOME", "/nonexistent"), arguments);
+    private static CommandRun queue(String... arguments) {
+        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http.address(), "HOME", "/nonexistent"), arguments);
     }
 
     private List<String> files() throws IOException {
@@ -62,11 +62,11 @@ class OperatorCommandsTest {
     }
 
     @Test
-    void aBackupReplacesTheOneBefore() throws IOException {
+    void backupReplacesExistingFile() throws IOException {
         Path file = directory.resolve("shop.backup");
         Files.writeString(file, "an older one");
 
-        Typed backup = queue("backup", file.toString());
+        CommandRun backup = queue("backup", file.toString());
 
         assertThat(backup.code()).as(backup.err()).isZero();
         assertThat(backup.out()).contains("\"messages\":3", "shop.backup");
@@ -79,7 +79,7 @@ class OperatorCommandsTest {
     }
 
     @Test
-    void inADirectoryTheNameHasTheTimeAndTheNewestAreKept() throws IOException {
+    void directoryBackupIsTimestampedAndKeepsNewest() throws IOException {
         for (String old : List.of("20200101T000000Z", "20200102T000000Z", "20200103T000000Z")) {
             Files.createFile(directory.resolve("raftqueue-" + old + ".backup"));
         }
@@ -97,21 +97,21 @@ class OperatorCommandsTest {
      * For example, a nightly job that ran out of memory or time. Its partial files would fill the disk within months.
      */
     @Test
-    void whatAKilledBackupLeftGoesUnlessItStillRuns() throws Exception {
+    void abandonedPartialFilesAreDeleted() throws Exception {
         Files.createFile(directory.resolve("raftqueue-20200101T000000Z.backup.part"));
         Path running = directory.resolve("raftqueue-20200102T000000Z.backup");
         try (BackupFile other = BackupFile.create(running)) {
             assertThat(queue("backup", directory.toString()).code()).isZero();
 
             assertThat(files()).hasSize(2).contains(running.getFileName() + ".part");
-            var whole = new ByteArrayOutputStream();
-            node.backup(whole);
-            other.write(new ByteArrayInputStream(whole.toByteArray()));
+            var complete = new ByteArrayOutputStream();
+            node.backup(complete);
+            other.write(new ByteArrayInputStream(complete.toByteArray()));
         }
     }
 
     @Test
-    void aBackupStaysThoughAClockWasAheadWhenAnotherWasMade() throws IOException {
+    void newBackupIsKeptDespiteFutureTimestamps() throws IOException {
         Files.createFile(directory.resolve("raftqueue-20990101T000000Z.backup"));
 
         assertThat(queue("backup", directory.toString(), "--keep=1").code()).isZero();
@@ -125,28 +125,28 @@ class OperatorCommandsTest {
 
     /** As when a node dies, or the connection to it breaks. */
     @Test
-    void aBackupThatIsNotWholeIsNeverThere() throws Exception {
-        var whole = new ByteArrayOutputStream();
-        node.backup(whole);
-        byte[] cut = Arrays.copyOf(whole.toByteArray(), whole.size() - 1);
+    void incompleteBackupIsNeverPublished() throws Exception {
+        var complete = new ByteArrayOutputStream();
+        node.backup(complete);
+        byte[] truncated = Arrays.copyOf(complete.toByteArray(), complete.size() - 1);
         Path file = directory.resolve("shop.backup");
         Files.writeString(file, "an older one");
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             boolean breaks =
                     exchange.getRequestURI().getQuery() == null && file.toFile().length() % 2 == 0;
-            exchange.sendResponseHeaders(200, breaks ? cut.length + 1 : cut.length);
-            exchange.getResponseBody().write(cut);
+            exchange.sendResponseHeaders(200, breaks ? truncated.length + 1 : truncated.length);
+            exchange.getResponseBody().write(truncated);
             exchange.close();
         });
         server.start();
         try {
             String address = "localhost:" + server.getAddress().getPort();
-            Typed broken = queue("backup", file.toString(), "--server=" + address);
+            CommandRun broken = queue("backup", file.toString(), "--server=" + address);
             assertThat(broken.code()).isEqualTo(1);
             assertThat(broken.err()).contains("cut off", "run this again");
             Files.writeString(file, "an older one.");
-            Typed shorter = queue("backup", file.toString(), "--server=" + address);
+            CommandRun shorter = queue("backup", file.toString(), "--server=" + address);
             assertThat(shorter.code()).isEqualTo(1);
             assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
         } finally {
@@ -157,8 +157,9 @@ class OperatorCommandsTest {
     }
 
     @Test
-    void whatCannotBeWrittenIsSaid() {
-        Typed backup = queue("backup", directory.resolve("none/shop.backup").toString());
+    void missingDirectoryIsReported() {
+        CommandRun backup =
+                queue("backup", directory.resolve("none/shop.backup").toString());
         assertThat(backup.code()).isEqualTo(1);
         assertThat(backup.err()).contains("there is no directory for").hasLineCount(1);
     }
@@ -171,7 +172,7 @@ class OperatorCommandsTest {
         assertThat(queue("members", "lead", id).out()).isEqualTo(id + " leads\n");
         assertThat(queue("members", "lead", "node09").code()).isEqualTo(3);
         assertThat(queue("members", "remove", "node09").err()).contains("no member is called node09");
-        Typed alone = queue("members", "remove", id);
+        CommandRun alone = queue("members", "remove", id);
         assertThat(alone.code()).isEqualTo(1);
         assertThat(alone.err()).contains("is the only voter").hasLineCount(1);
         assertThat(queue("members", "add", "node02", "nowhere").err()).contains("HOST:PORT=nowhere is malformed");

@@ -13,12 +13,12 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.Main;
+import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.Login;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.NodeClient.Answer;
+import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.client.ServerOptions;
-import io.raftqueue.server.client.Typed;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -68,8 +68,8 @@ class FlakyProxyTest {
     FlakyProxyTest() throws IOException {}
 
     /** What the proxy does with one request. */
-    private interface Trouble {
-        Answer answer(Callable<Answer> pass) throws Exception;
+    private interface Fault {
+        Response respond(Callable<Response> forward) throws Exception;
     }
 
     @BeforeAll
@@ -93,8 +93,8 @@ class FlakyProxyTest {
     /**
      * Applies these faults to the first requests whose path has the suffix, one each. All other requests are forwarded.
      */
-    private void proxy(String end, Trouble... troubles) {
-        var met = new AtomicInteger();
+    private void startProxy(String pathSuffix, Fault... faults) {
+        var matched = new AtomicInteger();
         proxy.createContext("/", exchange -> {
             var headers = new ArrayList<String>();
             exchange.getRequestHeaders().forEach((header, values) -> {
@@ -105,15 +105,16 @@ class FlakyProxyTest {
             sessions.addAll(exchange.getRequestHeaders().getOrDefault("Raftqueue-Session", List.of()));
             String target = exchange.getRequestURI().toString();
             byte[] body = exchange.getRequestBody().readAllBytes();
-            HostPort behind = HostPort.parse(http.address(), HostPort.Use.TO_REACH);
-            Callable<Answer> pass = () -> Answer.of(
-                    new NodeClient(TIME).send(behind, exchange.getRequestMethod(), target, headers, body, TIME));
-            int turn = exchange.getRequestURI().getPath().endsWith(end) ? met.getAndIncrement() : troubles.length;
+            HostPort upstream = HostPort.parse(http.address(), HostPort.Use.CONNECT);
+            Callable<Response> forward = () -> Response.of(
+                    new NodeClient(TIME).send(upstream, exchange.getRequestMethod(), target, headers, body, TIME));
+            int turn =
+                    exchange.getRequestURI().getPath().endsWith(pathSuffix) ? matched.getAndIncrement() : faults.length;
             try (exchange) {
-                Answer answer = turn < troubles.length ? troubles[turn].answer(pass) : pass.call();
+                Response response = turn < faults.length ? faults[turn].respond(forward) : forward.call();
                 exchange.getResponseHeaders().add("Content-Type", "application/json");
-                exchange.sendResponseHeaders(answer.status(), answer.status() == 204 ? -1 : 0);
-                exchange.getResponseBody().write(answer.body().getBytes(UTF_8));
+                exchange.sendResponseHeaders(response.status(), response.status() == 204 ? -1 : 0);
+                exchange.getResponseBody().write(response.body().getBytes(UTF_8));
             } catch (Exception e) {
                 throw new IOException(e);
             }
@@ -121,30 +122,30 @@ class FlakyProxyTest {
         proxy.start();
     }
 
-    private static Trouble refuses(int status) {
-        return pass -> new Answer(status, "no", Optional.empty());
+    private static Fault rejectWith(int status) {
+        return forward -> new Response(status, "no", Optional.empty());
     }
 
-    private static Answer loses(Callable<Answer> pass) throws Exception {
-        pass.call();
-        return refuses(502).answer(pass);
+    private static Response dropResponse(Callable<Response> forward) throws Exception {
+        forward.call();
+        return rejectWith(502).respond(forward);
     }
 
-    private static Answer repeats(Callable<Answer> pass) throws Exception {
-        pass.call();
-        return pass.call();
+    private static Response duplicate(Callable<Response> forward) throws Exception {
+        forward.call();
+        return forward.call();
     }
 
     /** Retries the request after the cluster has forgotten the first response. */
-    private static Answer repeatsLate(Callable<Answer> pass) throws Exception {
-        pass.call();
+    private static Response duplicateLate(Callable<Response> forward) throws Exception {
+        forward.call();
         String problem =
                 "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"start a new session\"}";
-        return new Answer(410, problem, Optional.empty());
+        return new Response(410, problem, Optional.empty());
     }
 
-    private Typed typed(String... arguments) {
-        return Typed.queue(Map.of(ServerOptions.SERVER, address.toString(), "HOME", "/nonexistent"), arguments);
+    private CommandRun run(String... arguments) {
+        return CommandRun.queue(Map.of(ServerOptions.SERVER, address.toString(), "HOME", "/nonexistent"), arguments);
     }
 
     private static List<String> stored(String queue) {
@@ -153,83 +154,83 @@ class FlakyProxyTest {
                 .toList();
     }
 
-    private void linesAreStoredOnce(int count) {
+    private void assertLinesStoredOnce(int count) {
         List<String> lines = IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
-        assertThat(piped(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");
+        assertThat(runWithStdin(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");
         assertThat(stored(name)).isEqualTo(lines);
     }
 
-    private Typed piped(List<String> lines, String... arguments) {
-        InputStream before = System.in;
+    private CommandRun runWithStdin(List<String> lines, String... arguments) {
+        InputStream originalStdin = System.in;
         System.setIn(new ByteArrayInputStream(String.join("\n", lines).getBytes(UTF_8)));
         try {
-            return typed(arguments);
+            return run(arguments);
         } finally {
-            System.setIn(before);
+            System.setIn(originalStdin);
         }
     }
 
     @Test
-    void aBatchThatIsRepeatedIsStoredOnce() {
-        proxy(":batch", FlakyProxyTest::repeats);
+    void duplicatedBatchIsStoredOnce() {
+        startProxy(":batch", FlakyProxyTest::duplicate);
 
-        linesAreStoredOnce(40);
+        assertLinesStoredOnce(40);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 40})
-    void linesAreStoredOnceThoughAnswersGetLost(int count) {
-        proxy(":batch", FlakyProxyTest::loses, FlakyProxyTest::loses);
+    void linesAreStoredOnceDespiteLostResponses(int count) {
+        startProxy(":batch", FlakyProxyTest::dropResponse, FlakyProxyTest::dropResponse);
 
-        linesAreStoredOnce(count);
+        assertLinesStoredOnce(count);
     }
 
     @Test
     @Tag("slow")
-    void aSendIsStoredOnceInAQueueThatForgetsKeysSoon() {
+    void sendIsStoredOnceWithShortDeduplicationWindow() {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
-        proxy(":batch", pass -> {
-            Answer lost = loses(pass);
+        startProxy(":batch", forward -> {
+            Response lost = dropResponse(forward);
             await().pollDelay(Duration.ofMillis(1_500))
                     .until(() -> true); // the end of a deduplication window is not observable
             return lost;
         });
 
-        linesAreStoredOnce(1);
+        assertLinesStoredOnce(1);
     }
 
     /** The cluster would replay its rejection for a request with the same sequence number. */
     @Test
-    void aSendWaitsForRoom() {
+    void sendWaitsForCapacity() {
         queue.configure(settings -> settings.maxMessages(1));
         queue.send("in the way");
-        proxy(":batch", FlakyProxyTest::loses, pass -> {
+        startProxy(":batch", FlakyProxyTest::dropResponse, forward -> {
             queue.take();
-            return pass.call();
+            return forward.call();
         });
 
-        linesAreStoredOnce(1);
+        assertLinesStoredOnce(1);
     }
 
     /** The cluster keeps a limited number of sessions, and would evict those of other clients. */
     @Test
-    void aSendThatWaitsForRoomKeepsItsSession() {
+    void sendKeepsSessionWhileWaitingForCapacity() {
         queue.configure(settings -> settings.maxMessages(1));
         queue.send("in the way");
-        proxy(":batch", Callable::call, Callable::call, pass -> {
+        startProxy(":batch", Callable::call, Callable::call, forward -> {
             queue.take();
-            return pass.call();
+            return forward.call();
         });
 
-        linesAreStoredOnce(1);
+        assertLinesStoredOnce(1);
         assertThat(Set.copyOf(sessions)).hasSize(1);
     }
 
     @Test
-    void aForgottenAnswerIsADoubtAtOnce() {
-        proxy(":batch", FlakyProxyTest::repeatsLate);
+    void expiredSessionIsReportedAsUnknownOutcome() {
+        startProxy(":batch", FlakyProxyTest::duplicateLate);
 
-        Typed sent = piped(List.of("a"), "send", name);
+        CommandRun sent = runWithStdin(List.of("a"), "send", name);
 
         assertThat(stored(name)).containsExactly("a");
         assertThat(sent.code()).isEqualTo(1);
@@ -240,23 +241,23 @@ class FlakyProxyTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"1", "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"k\",\"payload\":1}"})
-    void anImportIsStoredOnceInAQueueThatKeepsNoKeys(String line) {
+    void importIsStoredOnceWithoutDeduplicationWindow(String line) {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        proxy(":batch", FlakyProxyTest::loses);
+        startProxy(":batch", FlakyProxyTest::dropResponse);
 
-        assertThat(piped(List.of(line), "import", "--to=" + name).code()).isZero();
+        assertThat(runWithStdin(List.of(line), "import", "--to=" + name).code()).isZero();
         assertThat(stored(name)).containsExactly("1");
     }
 
     /** An import retries after its client's retry timeout has expired. */
     @ParameterizedTest
     @ValueSource(strings = {"no", "{\"type\":\"urn:raftqueue:not-applied:storage-full\"}"})
-    void aBatchThatFailedKeepsItsNumber(String refusal) throws InterruptedException {
-        proxy(":batch", pass -> {
-            pass.call();
-            return new Answer(507, refusal, Optional.empty());
+    void failedBatchKeepsSequenceNumber(String errorBody) throws InterruptedException {
+        startProxy(":batch", forward -> {
+            forward.call();
+            return new Response(507, errorBody, Optional.empty());
         });
-        var sender = new BatchSender(new ClusterClient(List.of(address), Login.NONE), name);
+        var sender = new BatchSender(new ClusterClient(List.of(address), ClientCredentials.NONE), name);
         List<byte[]> batch = Collections.nCopies(40, "{\"payload\":1}".getBytes(UTF_8));
         assertThatThrownBy(() -> sender.send(batch)).isInstanceOf(CommandFailure.class);
 
@@ -271,116 +272,118 @@ class FlakyProxyTest {
 
     /** An import gives up after more than ten minutes, when the keys of everything that it stored have expired. */
     @Test
-    void anImportThatFailsSaysForHowLongItCanBeRepeated() {
-        proxy(":batch", refuses(404));
+    void failedImportReportsRerunWindow() {
+        startProxy(":batch", rejectWith(404));
 
-        assertThat(piped(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
+        assertThat(runWithStdin(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
     }
 
     /** The proxy completes its response normally although the node's response broke off. */
     @ParameterizedTest
     @ValueSource(ints = {0, 9})
-    void halfAnAnswerIsNone(int length) {
-        proxy(":batch", pass -> new Answer(201, pass.call().body().substring(0, length), Optional.empty()));
+    void truncatedResponseIsRetried(int length) {
+        startProxy(
+                ":batch", forward -> new Response(201, forward.call().body().substring(0, length), Optional.empty()));
 
-        linesAreStoredOnce(3);
+        assertLinesStoredOnce(3);
     }
 
     @Test
-    void requeueCountsWhatALostTryDid() throws InterruptedException {
+    void requeueCountsAttemptWithLostResponse() throws InterruptedException {
         queue.send("a");
         queue.lease().reject("no");
-        proxy(":requeue", FlakyProxyTest::loses);
+        startProxy(":requeue", FlakyProxyTest::dropResponse);
 
-        assertThat(typed("requeue", name).lines()).containsExactly("{\"requeued\":1}");
+        assertThat(run("requeue", name).lines()).containsExactly("{\"requeued\":1}");
     }
 
     @Test
-    void requeueSaysThatItIsInDoubt() throws InterruptedException {
+    void requeueReportsUnknownOutcome() throws InterruptedException {
         queue.send("a");
         queue.lease().reject("no");
-        proxy(":requeue", FlakyProxyTest::loses, refuses(404));
+        startProxy(":requeue", FlakyProxyTest::dropResponse, rejectWith(404));
 
-        assertThat(typed("requeue", name).err()).startsWith("messages may or may not have been requeued");
+        assertThat(run("requeue", name).err()).startsWith("messages may or may not have been requeued");
         assertThat(stored(name)).containsExactly("a");
     }
 
     @Test
-    void requeueOfWhatIsNotThereEndsWithThree() {
+    void requeueOfMissingQueueOrMessageExitsWithThree() {
         queue.send("a");
-        proxy(":requeue", FlakyProxyTest::loses);
+        startProxy(":requeue", FlakyProxyTest::dropResponse);
 
-        Typed noQueue = typed("requeue", name + "-not");
+        CommandRun noQueue = run("requeue", name + "-not");
 
         assertThat(noQueue.code()).isEqualTo(3);
         assertThat(noQueue.err()).startsWith("there is no queue");
-        assertThat(typed("requeue", name, "7").code()).isEqualTo(3);
+        assertThat(run("requeue", name, "7").code()).isEqualTo(3);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {408, 429, 500})
-    void workOutlastsTheMoodsOfAProxy(int status) {
+    void workSurvivesTransientProxyErrors(int status) {
         queue.send("a");
-        proxy("/lease", refuses(status));
+        startProxy("/lease", rejectWith(status));
 
-        assertThat(typed("work", name, "--until-empty", "--", "true").code()).isZero();
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
         assertThat(stored(name)).isEmpty();
     }
 
     @Test
-    void oneLostExtensionLeavesNoLeaseAsItWas() throws InterruptedException {
+    void failedExtensionIsRetried() throws InterruptedException {
         queue.send("a");
-        var extended = new CompletableFuture<Answer>();
-        proxy("/extend", refuses(502), pass -> {
-            extended.complete(pass.call());
+        var extended = new CompletableFuture<Response>();
+        startProxy("/extend", rejectWith(502), forward -> {
+            extended.complete(forward.call());
             return extended.join();
         });
-        var leases = new HeldLeases(new ClusterClient(List.of(address), Login.NONE), name, TIME, Duration.ZERO);
+        var leases =
+                new HeldLeases(new ClusterClient(List.of(address), ClientCredentials.NONE), name, TIME, Duration.ZERO);
 
         leases.extend(leases.lease(1, Duration.ZERO));
 
-        assertThat(extended).isCompletedWithValueMatching(Answer::isSuccess);
+        assertThat(extended).isCompletedWithValueMatching(Response::isSuccess);
     }
 
     @Test
-    void aMoveGoesOnAfterALostLease() {
+    void moveContinuesAfterFailedLeaseRequest() {
         queue.sendAll(List.of("a", "b"));
-        proxy("/lease", refuses(502));
+        startProxy("/lease", rejectWith(502));
 
-        assertThat(typed("move", name, name + "-to").err()).isEmpty();
+        assertThat(run("move", name, name + "-to").err()).isEmpty();
         assertThat(stored(name + "-to")).containsExactly("a", "b");
     }
 
     @Test
-    void aMoveSaysThatItsLastMessageIsInDoubt() {
+    void moveReportsUnknownOutcomeOfLastMessage() {
         queue.sendAll(List.of("a", "b"));
-        proxy("/ack", FlakyProxyTest::loses, refuses(404));
+        startProxy("/ack", FlakyProxyTest::dropResponse, rejectWith(404));
 
-        assertThat(typed("move", name, name + "-to").err()).startsWith("0 or 1 messages were moved");
+        assertThat(run("move", name, name + "-to").err()).startsWith("0 or 1 messages were moved");
         assertThat(stored(name + "-to")).containsExactly("a");
     }
 
     @Test
-    void aMoveThatCannotLeaseAnyMoreSaysHowFarItCame() {
+    void moveReportsProgressWhenLeasingFails() {
         queue.send("a");
-        proxy("/lease", Callable::call, refuses(404));
+        startProxy("/lease", Callable::call, rejectWith(404));
 
-        assertThat(typed("move", name, name + "-to").err()).startsWith("1 messages were moved");
+        assertThat(run("move", name, name + "-to").err()).startsWith("1 messages were moved");
     }
 
     @Test
-    void receiveSaysThatWhatItPrintedMayComeAgain() {
+    void receiveWarnsOfRedeliveryWhenAckFails() {
         queue.send("a");
-        proxy(":ack", refuses(404));
+        startProxy(":ack", rejectWith(404));
 
-        assertThat(typed("receive", name).err()).startsWith("the last printed messages may be redelivered");
+        assertThat(run("receive", name).err()).startsWith("the last printed messages may be redelivered");
     }
 
     @Test
-    void theLimitOfAProxyIsNotTakenForAWrongAddress() {
-        proxy(":batch", refuses(413));
+    void proxySizeLimitIsNotReportedAsWrongAddress() {
+        startProxy(":batch", rejectWith(413));
 
-        assertThat(typed("send", name, "a").err())
+        assertThat(run("send", name, "a").err())
                 .contains("raise its request size limit")
                 .doesNotContain("--server");
     }
@@ -388,13 +391,13 @@ class FlakyProxyTest {
     /** Users press Ctrl-C when the command hangs, which is exactly when a batch has an unknown outcome. */
     @Test
     @Tag("slow")
-    void aSignalDoesNotHideADoubt() throws IOException {
+    void signalDoesNotHideUnknownOutcome() throws IOException {
         var command = new CompletableFuture<Process>();
-        Trouble signals = pass -> {
+        Fault signals = forward -> {
             command.join().toHandle().destroy();
-            return loses(pass);
+            return dropResponse(forward);
         };
-        proxy(":batch", signals, refuses(502), refuses(502), refuses(404));
+        startProxy(":batch", signals, rejectWith(502), rejectWith(502), rejectWith(404));
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
         line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));

@@ -13,9 +13,9 @@ class OutputTest {
     }
 
     @Test
-    void anAgeHasOneUnit() {
+    void ageUsesSingleUnit() {
         assertThat(List.of(0L, 59_999L, 119_999L, 120_000L, 7_300_000L, 200_000_000L))
-                .extracting(Output::about)
+                .extracting(Output::approximate)
                 .containsExactly("0s", "59s", "119s", "2m", "2h", "2d");
     }
 }

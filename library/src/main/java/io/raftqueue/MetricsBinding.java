@@ -1,0 +1,78 @@
+package io.raftqueue;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Keeps an application's metrics registry in sync with a node. See {@link Metric#follow}. */
+final class MetricsBinding<M> implements NodeListener {
+    private final RaftNode node;
+    private final Function<? super Metric, ? extends M> register;
+    private final Consumer<? super M> remove;
+
+    /** Keyed by labels. Guarded by this. */
+    private final Map<List<String>, List<Registered<M>>> registered = new HashMap<>();
+
+    /** Guarded by this. */
+    private boolean closed;
+
+    /**
+     * @param metric held strongly, because the registry may hold it weakly
+     */
+    private record Registered<M>(Metric metric, M meter) {}
+
+    MetricsBinding(RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
+        this.node = node;
+        this.register = register;
+        this.remove = remove;
+    }
+
+    synchronized void sync() {
+        if (closed) {
+            return;
+        }
+        Set<List<String>> current = new HashSet<>();
+        current.add(List.of());
+        node.status().members().forEach(member -> current.add(List.of("member", member.id())));
+        node.queues().forEach(queue -> current.add(List.of("queue", queue.name())));
+        retainOnly(current);
+        for (List<String> labels : current) {
+            if (!registered.containsKey(labels)) {
+                List<Registered<M>> added = new ArrayList<>();
+                registered.put(labels, added); // added first, so that a partial registration is cleaned up too
+                Metric.of(node, labels).forEach(metric -> added.add(new Registered<>(metric, register.apply(metric))));
+            }
+        }
+    }
+
+    private void retainOnly(Set<List<String>> labels) {
+        registered.entrySet().removeIf(entry -> {
+            if (labels.contains(entry.getKey())) {
+                return false;
+            }
+            entry.getValue().forEach(metric -> remove.accept(metric.meter()));
+            return true;
+        });
+    }
+
+    @Override
+    public void queuesChanged() {
+        sync();
+    }
+
+    @Override
+    public void membersChanged(List<MemberStatus> members) {
+        sync();
+    }
+
+    synchronized void close() {
+        closed = true;
+        node.removeListener(this);
+        retainOnly(Set.of());
+    }
+}

@@ -1,0 +1,286 @@
+package io.raftqueue.internal.log;
+
+import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
+import io.raftqueue.internal.log.disk.DiskDirectory;
+import io.raftqueue.internal.log.disk.DiskFullException;
+import java.io.IOException;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The components of an open log. The constructor recovers the log in steps, each depending on the earlier ones:
+ *
+ * <ol>
+ *   <li>Term and vote: they show whether a truncation was interrupted and which watermarks are valid.
+ *   <li>The snapshot: it determines the log's first segment and entry.
+ *   <li>The entries: {@link LogRecovery} discards a torn write at the end, or rejects the directory.
+ *   <li>New files: the highest sequence number is now known, and none may be reused.
+ *   <li>The message index: it is compared with the entries and compacted files that exist.
+ *   <li>The writer, which continues after the last entry; then the snapshots, which use it.
+ *   <li>Older snapshots are deleted last, when the newest one has proved to be usable.
+ * </ol>
+ */
+final class LogComponents {
+    final DiskDirectory disk;
+    final UUID incarnation;
+    final LogOptions options;
+    final Checksum checksum;
+    final FailureGate gate;
+    final TermAndVote state;
+    final DurableWatermark watermark;
+    final ClockFile clock;
+    final @Nullable ClockCheckpoint recoveredClock;
+    final SegmentList segments;
+    final TermIndex terms = new TermIndex();
+    final InternalIndex internal = new InternalIndex();
+    final TailCache tail;
+    final DiskReserve reserve;
+    final SegmentPreallocator preallocation;
+    final LogWriter writer;
+    final LogReader reader;
+    final CompactedFiles compacted;
+    final MessageIndex messages;
+    final BodyStore bodies;
+    final SnapshotStore snapshots;
+    final long lastTime;
+    final @Nullable String discardedTail;
+    private final boolean salvage;
+    private @Nullable String corruption;
+
+    LogComponents(DiskDirectory disk, UUID incarnation, LogOptions options, BodyReader format, Executor background)
+            throws IOException {
+        this(disk, incarnation, options, format, background, false);
+    }
+
+    /**
+     * @param salvage whether to continue with the readable data after corruption; for inspection only
+     */
+    LogComponents(
+            DiskDirectory disk,
+            UUID incarnation,
+            LogOptions options,
+            BodyReader format,
+            Executor background,
+            boolean salvage)
+            throws IOException {
+        this.salvage = salvage;
+        this.disk = disk;
+        this.incarnation = incarnation;
+        this.options = options;
+        this.checksum = new Checksum(incarnation);
+        this.gate = new FailureGate(disk.path(), salvage);
+        this.state = openState(disk, checksum);
+        this.watermark = DurableWatermark.open(disk, checksum);
+        this.clock = ClockFile.open(disk, checksum);
+        this.recoveredClock = clock.read();
+        this.tail = new TailCache(options.tailCacheBytes());
+        SnapshotFile snapshot = SnapshotStore.find(disk, checksum);
+        RecoveredLog read = new RecoveredLog(this, snapshot);
+        LogRecovery recovery = new LogRecovery(this, snapshot, read);
+        recovery.run();
+        this.discardedTail = recovery.discardedTail();
+        this.segments = read.segments;
+        this.lastTime = Math.max(read.lastTime(), snapshot.snapshot().clusterTime());
+        this.reserve = new DiskReserve(disk, options.segmentBytes());
+        this.preallocation = new SegmentPreallocator(this, background);
+        preallocation.sequenceUsed(Math.max(recovery.highestSequence(), snapshot.firstSegment() - 1));
+        read.empty.forEach(preallocation::addRecovered);
+        this.reader = new LogReader(this);
+        this.compacted = new CompactedFiles(this);
+        this.messages = new MessageIndex(segments, compacted);
+        this.bodies = new BodyStore(this, format);
+        recoverMessages(snapshot, read.summaries);
+        if (segments.all().length == 0 || segments.active().isSummarized()) { // a segment with a summary is full
+            segments.add(preallocation.first());
+        }
+        this.writer = new LogWriter(this, read.last());
+        this.snapshots = new SnapshotStore(this, snapshot);
+        removeOrphans();
+        preallocation.preallocateAsync();
+    }
+
+    private static TermAndVote openState(DiskDirectory disk, Checksum checksum) throws IOException {
+        List<String> names = disk.list();
+        if (names.contains(TermAndVote.NAME)) {
+            return TermAndVote.open(disk, checksum);
+        }
+        for (String name : names) {
+            if (SegmentHeader.sequenceOf(name) >= 0 || SnapshotFile.isName(name)) {
+                throw new CorruptLogException(disk, TermAndVote.NAME, -1, "it is missing, though there is " + name);
+            }
+        }
+        return TermAndVote.create(disk, checksum);
+    }
+
+    private void recoverMessages(SnapshotFile snapshot, List<ByteBuffer> summaries) throws IOException {
+        compacted.recover(snapshot.snapshot().index());
+        messages.reset(snapshot.queues(), List.of());
+        try {
+            summaries.forEach(messages::restoreRuns);
+            messages.restoreRuns(ByteBuffer.wrap(snapshot.runs()));
+            messages.requireRunsWithin(snapshot.queues(), snapshot.snapshot().index());
+        } catch (IllegalArgumentException | BufferUnderflowException e) {
+            reportCorruption(new CorruptLogException(
+                    disk.path(),
+                    SnapshotFile.fileName(snapshot.snapshot().index()),
+                    -1,
+                    "it and the summaries of the segments do not fit together",
+                    e));
+        }
+        messages.countReadable();
+        for (LiveQueue queue : snapshot.queues()) {
+            long missing = messages.missing(queue);
+            if (missing > 0) {
+                reportCorruption(new CorruptLogException(
+                        disk,
+                        SnapshotFile.fileName(snapshot.snapshot().index()),
+                        -1,
+                        missing + " messages of queue " + queue.uid() + " wait by it, but are in no segment"));
+            }
+        }
+    }
+
+    /** Throws the exception, or records it in salvage mode. */
+    void reportCorruption(CorruptLogException error) {
+        if (!salvage) {
+            throw error;
+        }
+        corruption = corruption == null ? error.getMessage() : corruption;
+    }
+
+    /** Returns the first corruption found in salvage mode, or null. */
+    @Nullable
+    String corruption() {
+        return corruption;
+    }
+
+    /** Deletes summaries whose segments are gone, after a crash between two deletions. */
+    private void removeOrphans() throws IOException {
+        List<String> names = disk.list();
+        for (String name : names) {
+            boolean summary = SegmentHeader.sequenceOf(SegmentHeader.Kind.LOG, name, SegmentSummary.SUFFIX) >= 0;
+            String segment = name.substring(0, name.lastIndexOf('.') + 1) + "seg";
+            boolean oldSnapshot = SnapshotFile.isName(name)
+                    && !name.equals(
+                            SnapshotFile.fileName(snapshots.newest().snapshot().index()));
+            if ((summary && !names.contains(segment)) || oldSnapshot) {
+                disk.delete(name);
+            }
+        }
+    }
+
+    boolean contains(long index, long term) {
+        return segments.containing(index) != null && terms.at(index) == term;
+    }
+
+    /**
+     * Throws if the entry is committed. Every leader has all committed entries (Raft paper, 5.4.3), unless it was
+     * restored from an older copy of its directory. In that case only this member still has the writes acknowledged
+     * since.
+     */
+    void requireNotCommitted(long index) {
+        long committed = watermark.committed();
+        if (index <= committed) {
+            throw new IllegalStateException("entries " + index + " to " + committed + " in " + disk.path()
+                    + " are committed, but conflict with the leader's: the other members were restored from"
+                    + " older copies of their directories, which lack writes that were acknowledged since. "
+                    + "This directory is unchanged. To recover those writes, restore again from this "
+                    + "directory, see \"Restore after a disaster\" in "
+                    + "server-launcher/docs/disaster-recovery.md. To continue without them, keep a copy of "
+                    + "this directory, and start this server with an empty one");
+        }
+    }
+
+    /**
+     * Replaces the log with a received snapshot and its published compacted files. The old state is valid until the
+     * snapshot is renamed; after a later crash, recovery completes the remaining steps. The caller holds the locks
+     * {@code publishing} and {@code files}.
+     *
+     * @param beforeDiscardingOld runs when the new state is in effect and the old one is still readable
+     */
+    void install(TransferredSnapshot arrived, List<String> names, Runnable beforeDiscardingOld) throws IOException {
+        SnapshotFile received = arrived.file();
+        Segment fresh = preallocation.take(0);
+        boolean published = false;
+        try {
+            publishInstalled(received, fresh);
+            published = true;
+        } finally {
+            if (!published) {
+                preallocation.release(fresh);
+            }
+        }
+        beforeDiscardingOld.run();
+        try {
+            replaceAll(arrived, fresh, names);
+        } catch (DiskFullException e) {
+            throw new IOException("the snapshot is installed, but " + e.getMessage(), e); // the old log is gone
+        }
+    }
+
+    /** Adds the bodies' new locations before removing the old ones, so that readers always find them. */
+    private void replaceAll(TransferredSnapshot arrived, Segment fresh, List<String> names) throws IOException {
+        List<CompactedFile> newFiles = new ArrayList<>();
+        for (String name : names) {
+            newFiles.add(compacted.open(name));
+        }
+        compacted.replaceAll(newFiles);
+        long logStart = arrived.file().logStart();
+        Segment[] old = segments.all();
+        segments.replaceAll(fresh);
+        terms.truncateFrom(0);
+        internal.truncateFrom(0);
+        tail.clear(logStart + 1);
+        reader.invalidateCache();
+        writer.resetTo(logStart);
+        messages.reset(arrived.file().queues(), arrived.taken());
+        for (Segment segment : old) {
+            segment.delete();
+        }
+        disk.sync();
+        for (Segment segment : old) {
+            disk.delete(SegmentSummary.fileName(segment));
+        }
+        preallocation.preallocateAsync();
+    }
+
+    private void publishInstalled(SnapshotFile received, Segment fresh) throws IOException {
+        disk.sync();
+        if (received.snapshot().term() > state.term()) {
+            state.save(received.snapshot().term(), null);
+        }
+        state.nextGeneration();
+        snapshots.put(new SnapshotFile(
+                received.snapshot(),
+                received.logStart(),
+                fresh.sequence,
+                received.runsFrom(),
+                received.queues(),
+                received.runs()));
+    }
+
+    void close(@Nullable Throwable failure) {
+        try {
+            if (failure == null) {
+                writer.close();
+            }
+        } catch (IOException e) {
+            throw gate.fail("closing the log", e);
+        } finally {
+            gate.close();
+            preallocation.close();
+            for (Segment segment : segments.all()) {
+                segment.close();
+            }
+            compacted.close();
+            state.close();
+            watermark.close();
+            clock.close();
+        }
+    }
+}

@@ -1,0 +1,256 @@
+package io.raftqueue.internal.log;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.log.disk.DiskDirectory;
+import io.raftqueue.internal.log.disk.DiskFile;
+import io.raftqueue.internal.log.disk.DiskFullException;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Preallocates zero-filled, fsynced segment files. An append then changes no file metadata, its fsync is fast, and a
+ * full disk is detected before an entry is written.
+ */
+final class SegmentPreallocator {
+    /** Size of the first segment of a new log. It is small, so that the first start is fast. */
+    private static final int FIRST_SEGMENT_BYTES = 4 << 20;
+    /** Zeros are fsynced in chunks of this size, so that no other fsync waits for all of them. */
+    private static final int CHUNK_BYTES = 1 << 20;
+    /** The minimum segment size, and the minimum free space left for snapshots, which are needed to reclaim space. */
+    private static final long MIN_SEGMENT_BYTES = 64 << 10;
+
+    private final LogComponents parts;
+    private final int segmentBytes;
+    private final Executor background;
+
+    @GuardedBy("this")
+    private final Deque<Segment> ready = new ArrayDeque<>();
+
+    @GuardedBy("this")
+    private long nextSequence = 1;
+
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private volatile long readyCapacity;
+    private volatile long readyBytes;
+    private volatile boolean lowOnSpace;
+
+    @GuardedBy("this")
+    private long nextBytes;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    SegmentPreallocator(LogComponents parts, Executor background) {
+        this.parts = parts;
+        this.segmentBytes = parts.options.segmentBytes();
+        this.nextBytes = segmentBytes;
+        this.background = background;
+    }
+
+    /** Adds an empty segment that recovery found after the last one with entries. */
+    synchronized void addRecovered(Segment empty) {
+        ready.add(empty);
+        updateReadyStats();
+    }
+
+    @GuardedBy("this")
+    private void updateReadyStats() {
+        Segment first = ready.peek();
+        readyCapacity = first == null ? 0 : first.remaining();
+        readyBytes = ready.stream().mapToLong(segment -> segment.capacity).sum();
+    }
+
+    /** Returns the size of the preallocated segments. Thread-safe. */
+    long bytes() {
+        return readyBytes;
+    }
+
+    synchronized void sequenceUsed(long sequence) {
+        nextSequence = Math.max(nextSequence, sequence + 1);
+    }
+
+    /** Returns the first segment of a log. It is small; later ones grow to the full size. */
+    synchronized Segment first() throws IOException {
+        Segment segment = ready.poll();
+        updateReadyStats();
+        if (segment != null) {
+            return segment;
+        }
+        nextBytes = Math.min(segmentBytes, FIRST_SEGMENT_BYTES);
+        return createWithReserve(0);
+    }
+
+    /** Creates the next segment, which is smaller on a nearly full disk. */
+    @GuardedBy("this")
+    private Segment createNext(long needed) throws IOException {
+        long capacity = needed > nextBytes ? Math.max(segmentBytes, needed) : nextBytes;
+        while (true) {
+            try {
+                Segment segment = write(capacity);
+                nextBytes = Math.min(segmentBytes, capacity * 2);
+                lowOnSpace &= capacity < segmentBytes;
+                return segment;
+            } catch (DiskFullException full) {
+                lowOnSpace = true;
+                capacity /= 2;
+                if (capacity < Math.max(needed, MIN_SEGMENT_BYTES)) {
+                    nextBytes = segmentBytes;
+                    throw full;
+                }
+            }
+        }
+    }
+
+    synchronized Segment take(long recordBytes) throws IOException {
+        long needed = SegmentHeader.BYTES + recordBytes;
+        Segment first = ready.peek();
+        if (first != null && first.capacity < needed) {
+            // The log is in the order of the sequence numbers, so older empty segments cannot be used after the new
+            // one.
+            while (!ready.isEmpty()) {
+                ready.remove().delete();
+            }
+        }
+        Segment segment = ready.poll();
+        updateReadyStats();
+        if (segment != null) {
+            return segment;
+        }
+        return mayUseReserve(needed) ? createWithReserve(needed) : createNext(needed);
+    }
+
+    @GuardedBy("this")
+    private Segment createWithReserve(long needed) throws IOException {
+        try {
+            return createNext(needed);
+        } catch (DiskFullException full) {
+            if (!parts.reserve.release(full)) {
+                throw full;
+            }
+            return createNext(needed);
+        }
+    }
+
+    /** Whether a next segment with capacity for this many bytes exists or can be created. */
+    boolean hasSpaceFor(long bytes) {
+        if (bytes <= readyCapacity) {
+            return true;
+        }
+        preallocateAsync();
+        try {
+            boolean small = mayUseReserve(bytes);
+            long segments = small ? 2 * Math.max(MIN_SEGMENT_BYTES, bytes) : bytes + 2L * segmentBytes;
+            return parts.disk.usableBytes() >= segments + margin(segmentBytes) || (small && parts.reserve.isPresent());
+        } catch (IOException e) {
+            throw parts.gate.fail("checking the free space", e);
+        }
+    }
+
+    /** Whether the disk had no space for a full-sized segment. */
+    boolean lowOnSpace() {
+        return lowOnSpace;
+    }
+
+    /**
+     * Whether an entry of this size may use the reserve. Small entries may, because takes, purges and deletions free
+     * space. A large entry is a send, and can be rejected.
+     */
+    private boolean mayUseReserve(long bytes) {
+        return bytes <= Math.max(2 * MIN_SEGMENT_BYTES, segmentBytes / 8);
+    }
+
+    /** Returns an unused segment to the pool. Release the newest first. */
+    synchronized void release(Segment unused) throws IOException {
+        if (unused.capacity <= segmentBytes) {
+            ready.addFirst(unused);
+            updateReadyStats();
+        } else {
+            unused.delete();
+        }
+    }
+
+    /** Starts creating a segment on the background thread if none is ready. Does not block. */
+    void preallocateAsync() {
+        if (readyCapacity == 0 && scheduled.compareAndSet(false, true)) {
+            background.execute(this::prepare);
+        }
+    }
+
+    private synchronized void prepare() {
+        try {
+            if (ready.isEmpty() && !closed && parts.gate.cause() == null) {
+                ready.add(createNext(0));
+                updateReadyStats();
+            }
+        } catch (DiskFullException diskFull) {
+            // The append that needs the segment retries, and is rejected if the disk is still full.
+            readyCapacity = 0;
+        } catch (IOException e) {
+            parts.gate.fail("preallocating the next segment", e);
+        } finally {
+            scheduled.set(false);
+        }
+    }
+
+    @GuardedBy("this")
+    private Segment write(long capacity) throws IOException {
+        if (closed) {
+            throw new IOException("the log is closed");
+        }
+        requireFreeSpace(parts.disk, capacity + margin(segmentBytes));
+        long sequence = nextSequence;
+        String name = SegmentHeader.fileName(sequence);
+        writeZeros(parts.disk, name + DataDirectory.TEMPORARY, capacity, file -> {
+            file.writeFully(
+                    SegmentHeader.encode(
+                            SegmentHeader.Kind.LOG, sequence, capacity, 0, parts.incarnation, parts.checksum),
+                    0);
+        });
+        parts.disk.rename(name + DataDirectory.TEMPORARY, name);
+        parts.disk.sync();
+        nextSequence = sequence + 1;
+        return new Segment(parts.disk, name, sequence, capacity);
+    }
+
+    static void requireFreeSpace(DiskDirectory disk, long bytes) throws IOException {
+        long usable = disk.usableBytes();
+        if (usable < bytes) {
+            throw new DiskFullException(usable + " bytes are free, " + bytes + " are needed");
+        }
+    }
+
+    /** Returns the free space to leave for snapshots, which are much smaller than a segment. */
+    static long margin(long segmentBytes) {
+        return Math.max(MIN_SEGMENT_BYTES, segmentBytes / 8);
+    }
+
+    interface HeaderWriter {
+        void write(DiskFile file) throws IOException;
+    }
+
+    static void writeZeros(DiskDirectory disk, String name, long bytes, HeaderWriter head) throws IOException {
+        boolean done = false;
+        disk.delete(name);
+        try (DiskFile file = disk.create(name)) {
+            for (long at = 0; at < bytes; at += CHUNK_BYTES) {
+                Segment.zero(file, at, Math.min(bytes, at + CHUNK_BYTES));
+                file.force();
+            }
+            head.write(file);
+            file.force();
+            done = true;
+        } finally {
+            if (!done) {
+                disk.delete(name);
+            }
+        }
+    }
+
+    synchronized void close() {
+        closed = true;
+        ready.forEach(Segment::close);
+    }
+}

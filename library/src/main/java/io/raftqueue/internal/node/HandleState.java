@@ -1,0 +1,47 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The lifecycle of a queue handle, shared by its views with different timeouts. */
+final class HandleState {
+    private final String queue;
+    private final ReplicatedNode node;
+    private final Runnable afterClose;
+    final Lifecycle lifecycle = new Lifecycle();
+
+    /** @param afterClose run by each call of {@link #close()}, so that a later call waits for the first one */
+    HandleState(String queue, ReplicatedNode node, Runnable afterClose) {
+        this.queue = queue;
+        this.node = node;
+        this.afterClose = afterClose;
+    }
+
+    void checkOpen() {
+        lifecycle.checkRunning();
+    }
+
+    /**
+     * Returns the exception for new workers, or null while they are allowed. Workers stop first, because handlers may
+     * still use the handle.
+     */
+    @Nullable
+    Supplier<RuntimeException> closing() {
+        return lifecycle.isClosing() ? this::closedException : null;
+    }
+
+    void close() {
+        lifecycle.beginClose(); // every caller runs all steps, so that each returns only after the workers have stopped
+        node.workers.close(lifecycle);
+        lifecycle.stop(this::closedException);
+        node.consumers.onHandleClosed(lifecycle, queue, this::closedException);
+        lifecycle.finishClose();
+        afterClose.run();
+    }
+
+    private ClosedException closedException() {
+        return new ClosedException("this handle of queue " + queue + " is closed: get a new one from its node");
+    }
+}

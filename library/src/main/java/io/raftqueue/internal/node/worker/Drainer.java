@@ -1,0 +1,120 @@
+package io.raftqueue.internal.node.worker;
+
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The graceful shutdown of a worker: waits for its handlers, and interrupts those that exceed the drain timeout. All
+ * methods must be called under the worker's lock.
+ *
+ * @param <T> the payload type
+ */
+final class Drainer<T> {
+    private static final Logger LOG = LoggerFactory.getLogger(Drainer.class);
+
+    private final HandlingWorker<T> worker;
+    private final Collection<HandlerRun<T>> runs;
+    private final Duration timeout;
+
+    private boolean started;
+    private boolean finished;
+
+    /** The drain deadline, set when draining starts. */
+    private long deadline;
+
+    /**
+     * @param runs the worker's runs
+     */
+    Drainer(HandlingWorker<T> worker, Collection<HandlerRun<T>> runs, Duration timeout) {
+        this.worker = worker;
+        this.runs = runs;
+        this.timeout = timeout;
+    }
+
+    /** Starts the drain timeout. Idempotent. */
+    void start() {
+        if (!started) {
+            started = true;
+            deadline = System.nanoTime() + Calls.nanos(timeout);
+        }
+    }
+
+    boolean isStarted() {
+        return started;
+    }
+
+    /** Returns whether draining has finished and only abandoned handlers are still running. */
+    boolean isFinished() {
+        return finished && runs.stream().allMatch(run -> run.abandoned);
+    }
+
+    /**
+     * Records that the handler on this thread is closing a worker and is about to wait for other handlers. Handlers
+     * that do the same must not wait for it, or they would deadlock.
+     */
+    void markHandlerClosing() {
+        for (HandlerRun<T> run : runs) {
+            run.closingWorker |= run.thread == Thread.currentThread();
+        }
+        worker.notifyAll();
+    }
+
+    /**
+     * Waits for running handlers and in-flight lease requests. Leases are still extended in the meantime.
+     *
+     * @param intakeIdle whether no more messages can arrive
+     * @param inHandler whether a handler is closing the worker
+     */
+    void await(BooleanSupplier intakeIdle, boolean inHandler) {
+        runs.forEach(run -> run.exitingJvm = isInSystemExit(run.thread));
+        boolean interrupted = false;
+        long remaining = deadline - System.nanoTime();
+        while (remaining > 0
+                && !(intakeIdle.getAsBoolean() && runsToAwait(inHandler).isEmpty())) {
+            try {
+                TimeUnit.NANOSECONDS.timedWait(worker, remaining);
+            } catch (InterruptedException e) {
+                interrupted = true; // the handlers still get the full drain timeout
+            }
+            remaining = deadline - System.nanoTime();
+        }
+        for (HandlerRun<T> run : runsToAwait(inHandler)) { // a handler that closes the worker keeps its message
+            if (run.thread != null && !run.abandoned) {
+                LOG.warn("{} is still being handled after {}: its handler is interrupted", run, TimeText.of(timeout));
+                run.thread.interrupt();
+            }
+            run.abandoned = true;
+        }
+        finished = true;
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Returns the handlers to wait for. A handler that closes a worker waits neither for itself nor for other handlers
+     * that are closing one.
+     */
+    private List<HandlerRun<T>> runsToAwait(boolean inHandler) {
+        return runs.stream()
+                .filter(run ->
+                        run.thread != Thread.currentThread() && !run.exitingJvm && !(inHandler && run.closingWorker))
+                .toList();
+    }
+
+    /** A handler that calls System.exit never returns, and applications close their node from a shutdown hook. */
+    private static boolean isInSystemExit(@Nullable Thread thread) {
+        return thread != null
+                && Stream.of(thread.getStackTrace())
+                        .anyMatch(call -> call.getClassName().equals("java.lang.Shutdown"));
+    }
+}

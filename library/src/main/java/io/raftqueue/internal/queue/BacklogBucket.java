@@ -1,0 +1,75 @@
+package io.raftqueue.internal.queue;
+
+/**
+ * Adjacent messages in a {@link Backlog}, for which only totals are kept. If some are removed before the others, each
+ * counts as the average.
+ */
+final class BacklogBucket {
+    long count;
+    long bytes;
+
+    /** The size of the largest message; not stored at level 1. */
+    long largest;
+
+    /** The send time of the first message. */
+    long sentAt;
+
+    /** The number of positions that hold no backlog message, and so contribute no bytes. */
+    long holes;
+
+    /** Whether messages have been removed from the head; not stored at level 1. */
+    boolean partial;
+
+    BacklogBucket(long count, long bytes, long sentAt) {
+        this.count = count;
+        this.bytes = bytes;
+        this.largest = bytes;
+        this.sentAt = sentAt;
+    }
+
+    /** Whether {@link #largest} cannot be derived from {@link #bytes}. */
+    boolean sizesDiffer() {
+        return count > 1 || partial;
+    }
+
+    /** Returns how many messages are guaranteed to fit in {@code maxBytes}, counting each as the largest. */
+    long countFitting(long maxBytes) {
+        return largest == 0 ? count : Math.min(count, maxBytes / largest);
+    }
+
+    /** Merges the next bucket into this one. */
+    void merge(BacklogBucket next) {
+        count += next.count;
+        bytes += next.bytes;
+        largest = Math.max(largest, next.largest);
+        holes += next.holes;
+    }
+
+    /**
+     * Removes some, but not all, positions from the head.
+     *
+     * @param areHoles true if all of them are holes, false if none is
+     * @param nextSentAt the send time of the message after this bucket
+     */
+    void removeHead(long positions, boolean areHoles, long nextSentAt) {
+        if (areHoles) {
+            holes -= positions;
+        } else {
+            bytes -= share(bytes, positions, count - holes);
+        }
+        sentAt += share(nextSentAt - sentAt, positions, count);
+        count -= positions;
+    }
+
+    /** Removes messages and their bytes, leaving holes. */
+    void removeLeavingHoles(long messages) {
+        bytes -= share(bytes, messages, count - holes);
+        holes += messages;
+        largest = holes == count ? 0 : largest;
+    }
+
+    /** Returns {@code total * count / of} without overflow. */
+    private static long share(long total, long count, long of) {
+        return Math.floorDiv(total, of) * count + Math.floorMod(total, of) * count / of;
+    }
+}

@@ -1,0 +1,261 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+
+/**
+ * The never-delivered messages of a queue, stored as a range of ids with totals in a {@link Backlog}, regardless of
+ * their number. Some ids in the range are holes: their messages are tracked or have been removed. The first id is never
+ * a hole.
+ */
+final class MessageIdRange {
+    /** Added to the hole count in a snapshot if any message has a TTL. */
+    private static final long HAS_EXPIRY_FLAG = 1L << 32;
+
+    private long firstId;
+    private final Backlog backlog;
+    private final IdRuns holes = new IdRuns();
+
+    /**
+     * Ids that were never assigned to a message: see {@link #skip}. Those within the range are holes too, but have no
+     * position in the backlog. There are few runs, and they are kept forever.
+     */
+    final IdRuns skipped = new IdRuns();
+
+    private final ExpiryIndex expiries = new ExpiryIndex();
+
+    MessageIdRange(long firstId, Backlog backlog) {
+        this.firstId = firstId;
+        this.backlog = backlog;
+    }
+
+    long firstId() {
+        return firstId;
+    }
+
+    /** Returns the id of the next message sent. */
+    long nextId() {
+        return firstId + backlog.messages() + skippedWithin();
+    }
+
+    private long skippedWithin() {
+        return skipped.count() - skipped.countBelow(firstId);
+    }
+
+    /** Advances the next id by {@code ids}. */
+    void skip(long ids) {
+        long from = nextId();
+        skipped.add(from, ids);
+        holes.add(from, ids);
+        skipLeadingHoles();
+    }
+
+    /** Whether the id precedes the range and was not skipped, so that a message may have had it. */
+    boolean hasPassed(long id) {
+        return id < firstId && skipped.nextAbsent(id) == id;
+    }
+
+    /** Returns the position of the id in the backlog. */
+    private long position(long id) {
+        return id - firstId - (skipped.countBelow(id) - skipped.countBelow(firstId));
+    }
+
+    boolean isEmpty() {
+        return backlog.messages() == 0;
+    }
+
+    /** Returns the number of messages. */
+    long count() {
+        return backlog.messages() + skippedWithin() - holes.count();
+    }
+
+    long bytes() {
+        return backlog.bytes();
+    }
+
+    long oldestSentAt() {
+        return backlog.oldestSentAt();
+    }
+
+    /**
+     * @param expires the expiry time in cluster time, or 0 for never
+     * @param ttl the message's time to live
+     */
+    void add(long size, long sentAtMillis, long expires, long ttl, boolean hasByteLimit) {
+        if (expires > 0) {
+            expiries.add(nextId(), expires, ttl, holes);
+        }
+        backlog.add(size, sentAtMillis, hasByteLimit);
+    }
+
+    /** Appends a hole for a tracked message. */
+    void addHole(long sentAtMillis, boolean hasByteLimit) {
+        holes.add(nextId(), 1);
+        backlog.addHole(sentAtMillis, hasByteLimit);
+        skipLeadingHoles();
+    }
+
+    private void skipLeadingHoles() {
+        if (!holes.isEmpty() && holes.first() == firstId) {
+            long runEnd = holes.nextAbsent(firstId);
+            backlog.removeHoles(position(runEnd));
+            holes.removeFirstRun();
+            firstId = runEnd;
+        }
+        expiries.removeBefore(firstId);
+    }
+
+    /** Returns how many messages at the head can be removed as one run at the given time. */
+    int headRunLength(int max, long maxBytes, long time) {
+        int count =
+                (int) Math.min(max, Math.min(consecutiveAtHead(), Math.max(0, expiries.firstExpired(time) - firstId)));
+        return count > 1 && maxBytes > 0 ? (int) Math.max(1, backlog.countFitting(count, maxBytes)) : count;
+    }
+
+    /** Returns the number of messages with consecutive ids at the head. */
+    long consecutiveAtHead() {
+        return holes.isEmpty() ? backlog.messages() : holes.first() - firstId;
+    }
+
+    /**
+     * Removes the message from the range and returns it as a tracked message.
+     *
+     * @param location the location of its body
+     */
+    TrackedMessage track(long id, StoredMessage location) {
+        long expires = expiries.expiresAt(id);
+        long sentAt = backlog.sentAt(position(id));
+        TrackedMessage message = new TrackedMessage(id, location.bodyQueue(), location.body(), remove(id, 1), sentAt);
+        message.expires = expires;
+        return message;
+    }
+
+    /** Returns the message's expiry time, or 0 for never. */
+    long expires(long id) {
+        return expiries.expiresAt(id);
+    }
+
+    /** Returns when the next message expires, or {@link Long#MAX_VALUE} for never. */
+    long nextDue() {
+        return expiries.nextDue();
+    }
+
+    /** Returns the first message that has expired by {@code time}, or {@link Long#MAX_VALUE}. */
+    long firstExpired(long time) {
+        long first = expiries.firstExpired(time);
+        while (first < Long.MAX_VALUE && holes.nextAbsent(Math.max(first, firstId)) >= expiries.end(first)) {
+            expiries.remove(first); // all of its messages have been removed
+            first = expiries.firstExpired(time);
+        }
+        return first == Long.MAX_VALUE ? first : holes.nextAbsent(Math.max(first, firstId));
+    }
+
+    /** Returns how many consecutive messages, starting with this one, expire together. */
+    long expiringWith(long id) {
+        return Math.min(expiries.end(id), holes.nextPresent(id)) - id;
+    }
+
+    boolean has(long id) {
+        return id >= firstId && id < nextId() && holes.nextAbsent(id) == id;
+    }
+
+    /** Returns the first message id at or after {@code id}; at least {@link #nextId} if there is none. */
+    long next(long id) {
+        return holes.nextAbsent(Math.max(id, firstId));
+    }
+
+    /** Removes {@code count} consecutive messages starting at {@code id}, and returns their bytes. */
+    long remove(long id, long count) {
+        long before = backlog.bytes();
+        if (id == firstId) {
+            backlog.remove(count);
+            firstId += count;
+        } else {
+            backlog.removeAt(position(id), count);
+            holes.add(id, count);
+        }
+        skipLeadingHoles();
+        return before - backlog.bytes();
+    }
+
+    /** Releases the resources of a deleted queue. */
+    void drop() {
+        backlog.drop();
+    }
+
+    void upgradeToLevel5() {
+        backlog.upgradeToLevel5();
+    }
+
+    void writeBacklog(WireWriter out) {
+        backlog.write(out);
+    }
+
+    /**
+     * Writes the fields added after level 1: varint hole count, plus 2^32 if any message has a TTL; each hole's
+     * distance from the previous one, minus 1; and {@link ExpiryIndex#write} if any message has a TTL. From level 6 on,
+     * the holes are written by {@link IdRuns#writeRuns}, followed by the TTL flag.
+     */
+    void write(WireWriter out, int level) {
+        if (level >= CommandCodec.LEVEL_6) {
+            holes.writeRuns(out, firstId);
+            out.putFlag(!expiries.isEmpty());
+        } else {
+            writeLevel5Holes(out);
+        }
+        if (!expiries.isEmpty()) {
+            expiries.write(out, firstId);
+        }
+    }
+
+    private void writeLevel5Holes(WireWriter out) {
+        out.putVarint(holes.count() + (expiries.isEmpty() ? 0 : HAS_EXPIRY_FLAG));
+        holes.write(out, firstId);
+    }
+
+    /** Reads {@link #skipped}. Must be called before {@link #read}. */
+    void readSkipped(WireReader in) {
+        skipped.readRuns(in, 0, Long.MAX_VALUE / 2);
+        boolean inOrder = skipped.nextAbsent(firstId) == firstId && nextId() >= firstId;
+        if (!inOrder || skipped.countBelow(nextId()) < skipped.count()) {
+            throw in.malformed("skipped ids beyond the last message");
+        }
+    }
+
+    /** Reads the output of {@link #write}. */
+    void read(WireReader in, int level) {
+        boolean hasExpiry;
+        if (level >= CommandCodec.LEVEL_6) {
+            holes.readRuns(in, firstId, nextId());
+            hasExpiry = in.getFlag();
+        } else {
+            hasExpiry = readLevel5Holes(in);
+        }
+        if (skipped.runs().stream()
+                .anyMatch(run -> run.getKey() > firstId && holes.nextAbsent(run.getKey()) < run.getValue())) {
+            throw in.malformed("messages with skipped ids");
+        }
+        backlog.markHoles(holes, this::position);
+        if (hasExpiry) {
+            expiries.read(in, firstId, nextId());
+        }
+    }
+
+    /** Reads the holes in the format before level 6, and returns whether any message has a TTL. */
+    private boolean readLevel5Holes(WireReader in) {
+        long countWithFlag = in.getVarint(0, HAS_EXPIRY_FLAG + Integer.MAX_VALUE, "number of holes");
+        long count = countWithFlag & (HAS_EXPIRY_FLAG - 1);
+        if (count > in.remaining()) {
+            throw in.malformed(count + " holes in the range");
+        }
+        long previous = firstId;
+        for (long i = 0; i < count; i++) {
+            if (previous >= nextId() - 1) {
+                throw in.malformed("more holes than messages");
+            }
+            previous += 1 + in.getVarint(0, nextId() - 2 - previous, "distance of an id");
+            holes.add(previous, 1);
+        }
+        return countWithFlag >= HAS_EXPIRY_FLAG;
+    }
+}

@@ -1,0 +1,543 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of one queue. Most messages are stored as a range of ids with aggregate sizes. A message has its own
+ * {@link TrackedMessage} if it was leased or returned, has its own delay, group or TTL, or is dead-lettered on expiry.
+ * The ready message with the lowest id is delivered first.
+ */
+final class QueueData {
+    private final String name;
+    private final long uid;
+    private final MessageIdRange range;
+    final TrackedMessages tracked;
+
+    final MessageBodies bodies;
+
+    /** Shared by all queues. */
+    private final SettledDeliveries settled;
+
+    private ReturnableIds returnable = new ReturnableIds();
+    final Counters counters;
+    private ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
+
+    QueueData(String name, long uid, long firstId, Queues queues) {
+        this(
+                name,
+                uid,
+                new MessageIdRange(firstId, new Backlog(queues.level(), queues.bucketBudget)),
+                new Counters(),
+                queues.settled);
+        upgradeToLevel6(queues.rules());
+    }
+
+    /** Creates a queue in which no message was ever leased or returned. */
+    private QueueData(String name, long uid, MessageIdRange range, Counters counters, SettledDeliveries settled) {
+        this(name, uid, range, new TrackedMessages(), new MessageBodies(uid, range), counters, settled);
+    }
+
+    private QueueData(
+            String name,
+            long uid,
+            MessageIdRange range,
+            TrackedMessages tracked,
+            MessageBodies bodies,
+            Counters counters,
+            SettledDeliveries settled) {
+        this.name = name;
+        this.uid = uid;
+        this.range = range;
+        this.tracked = tracked;
+        this.bodies = bodies;
+        this.settled = settled;
+        this.counters = counters;
+    }
+
+    String name() {
+        return name;
+    }
+
+    long uid() {
+        return uid;
+    }
+
+    long nextId() {
+        return range.nextId();
+    }
+
+    /** Returns the log's number for the body of the next message. */
+    long nextBody() {
+        return bodies.number(nextId());
+    }
+
+    /** Advances the next id by {@code ids}. */
+    void skipIds(long ids) {
+        range.skip(ids);
+    }
+
+    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE} for never. */
+    long nextDue() {
+        return Math.min(tracked.nextDue(), range.nextDue());
+    }
+
+    long setting(Setting setting) {
+        return settings.get(setting);
+    }
+
+    /** Returns the next message to deliver if it is tracked; null if it is in the range or no message is ready. */
+    @Nullable
+    TrackedMessage trackedHead() {
+        TrackedMessage ready = tracked.firstReady();
+        return ready != null && (ready.id < range.firstId() || range.isEmpty()) ? ready : null;
+    }
+
+    /** Whether the next message to deliver has expired. */
+    boolean hasExpiredHead(long time) {
+        TrackedMessage head = trackedHead();
+        long expires = head == null ? range.expires(range.firstId()) : head.expires;
+        return expires > 0 && expires <= time;
+    }
+
+    /** Returns the number of messages, excluding dead letters. */
+    long liveCount() {
+        return range.count() + tracked.size() - tracked.dead();
+    }
+
+    long bytes() {
+        return range.bytes() + tracked.liveBytes();
+    }
+
+    private long sent() {
+        return range.count() + tracked.size() + counters.removed();
+    }
+
+    boolean hasCapacityFor(long messages, long bytes) {
+        long maxMessages = setting(Setting.MAX_MESSAGES);
+        long maxBytes = setting(Setting.MAX_BYTES);
+        return (maxMessages == 0 || messages <= maxMessages - liveCount())
+                && (maxBytes == 0 || bytes <= maxBytes - bytes());
+    }
+
+    /**
+     * Adds a message.
+     *
+     * @param delay -1 to use the queue's setting
+     * @param timeToLive -1 to use the queue's setting
+     * @param time the current time
+     */
+    void add(MessageBody message, long delay, long timeToLive, long time, Rules rules) {
+        String group = rules.groups() ? message.group() : null;
+        long wait = delay >= 0 ? delay : group == null ? setting(Setting.DELAY) : 0;
+        long ttl = timeToLive >= 0 ? timeToLive : setting(Setting.TIME_TO_LIVE);
+        boolean limited = setting(Setting.MAX_BYTES) > 0;
+        long expires = ttl == 0 ? 0 : time + ttl;
+        if (!settings.requiresTracking(group != null, delay, timeToLive)) {
+            range.add(message.payload().length, message.sentAtMillis(), expires, ttl, limited);
+            return;
+        }
+        long id = nextId();
+        TrackedMessage trackedMessage =
+                new TrackedMessage(id, uid, nextBody(), message.payload().length, message.sentAtMillis());
+        trackedMessage.state = wait == 0 ? StoredState.READY : StoredState.DELAYED;
+        trackedMessage.until = wait == 0 ? 0 : time + wait;
+        trackedMessage.expires = expires;
+        trackedMessage.timeToLive = timeToLive;
+        trackedMessage.group = Group.hash(group);
+        range.addHole(message.sentAtMillis(), limited);
+        tracked.add(trackedMessage);
+    }
+
+    void countRefused(long messages) {
+        counters.refused += messages;
+    }
+
+    /** Whether the message with this id was taken and may be returned. */
+    private boolean isReturnable(long id) {
+        return range.hasPassed(id)
+                && returnable.contains(id)
+                && id >= nextBody() - sent()
+                && counters.taken > 0
+                && tracked.find(id) == null;
+    }
+
+    /** Returns a taken message to its original position. The result is null if the message cannot be returned. */
+    @Nullable
+    TrackedMessage putBack(long id, MessageBody message, int slot, BatchContext batch) {
+        if (!isReturnable(id)) {
+            return null;
+        }
+        long body = bodies.secondary.add(slot, batch.uids, batch.runs);
+        TrackedMessage restored =
+                new TrackedMessage(id, bodies.secondary.uid(), body, message.payload().length, message.sentAtMillis());
+        restored.group = Group.hash(message.group());
+        returnable.onReturned(id);
+        batch.queues.recentTakes.restore(uid, restored);
+        tracked.add(restored);
+        counters.taken--;
+        counters.putBack++;
+        return restored;
+    }
+
+    /** Removes messages from the head, as specified by {@link Command.Take}. */
+    Result.Taken take(int max, long maxBytes, BatchContext batch) {
+        List<TrackedMessage> run = readyRun(max, maxBytes, batch.time);
+        if (!run.isEmpty()) {
+            TrackedMessage head = run.get(0);
+            for (TrackedMessage message : run) {
+                remove(message, false, batch.runs);
+                returnable.onTaken(message.id, batch.queues.rules().limits().maxOlderReturnable());
+                batch.queues.recentTakes.recordTake(uid, message);
+            }
+            counters.taken += run.size();
+            return new Result.Taken(uid, head.id, run.size(), head.bodyQueue, head.body);
+        }
+        long from = range.firstId();
+        int count = headRunLength(max, maxBytes, batch.time);
+        if (count == 0) {
+            return emptyTake();
+        }
+        StoredMessage first = bodies.locate(from);
+        if (range.nextDue() < Long.MAX_VALUE) {
+            batch.queues.recentTakes.recordTake(uid, from, count, range::expires);
+        }
+        removeFromRange(from, count, batch.runs);
+        counters.taken += count;
+        return new Result.Taken(uid, from, count, first.bodyQueue(), first.body());
+    }
+
+    /** Returns how many messages at the head of the range can be removed as one run with contiguous bodies. */
+    private int headRunLength(int max, long maxBytes, long time) {
+        return range.headRunLength((int) Math.min(max, bodies.moved.contiguousCount(range.firstId())), maxBytes, time);
+    }
+
+    /** Returns an empty take result. */
+    Result.Taken emptyTake() {
+        return new Result.Taken(uid, range.firstId(), 0);
+    }
+
+    /** Returns the run of tracked messages at the head; empty if the range comes first. */
+    List<TrackedMessage> readyRun(int max, long maxBytes, long time) {
+        return trackedHead() == null ? List.of() : tracked.readyRun(max, maxBytes, time);
+    }
+
+    /** Permanently removes messages from the range and releases their bodies. */
+    private void removeFromRange(long id, long count, ChangeRuns runs) {
+        for (long from = id; from < id + count; ) {
+            long runLength = Math.min(id + count - from, bodies.moved.contiguousCount(from));
+            bodies.releaseRange(from, runLength, range.remove(from, runLength), runs);
+            from += runLength;
+        }
+        bodies.moved.removeBefore(range.firstId());
+    }
+
+    /** Removes the message from the range and returns it as a tracked message. */
+    private TrackedMessage trackOne(long id) {
+        StoredMessage location = bodies.locate(id);
+        TrackedMessage message = range.track(id, location);
+        bodies.moved.removeBefore(range.firstId());
+        return message;
+    }
+
+    /**
+     * Removes messages from the head of the range and returns them as tracked messages. The caller adds them to
+     * {@link #tracked}.
+     */
+    List<TrackedMessage> track(int max, long maxBytes, long time) {
+        int count = headRunLength(max, maxBytes, time);
+        var messages = new ArrayList<TrackedMessage>(count);
+        for (int i = 0; i < count; i++) {
+            messages.add(trackOne(range.firstId()));
+        }
+        return messages;
+    }
+
+    /**
+     * Expires the messages in the range whose TTL has elapsed.
+     *
+     * @param keep whether to dead-letter them
+     * @param limit the maximum number of runs to expire; each dead-lettered message counts as a run
+     * @return the number of runs expired
+     */
+    int expireRange(long time, boolean keep, int limit, ChangeRuns runs) {
+        int expired = 0;
+        long id = range.firstExpired(time);
+        while (id < Long.MAX_VALUE && expired < limit) {
+            if (keep) {
+                TrackedMessage message = trackOne(id);
+                message.state = StoredState.EXPIRED;
+                message.fenced = true;
+                tracked.add(message);
+                counters.deadLettered++;
+            } else {
+                long runLength = range.expiringWith(id);
+                removeFromRange(id, runLength, runs);
+                counters.expired += runLength;
+            }
+            expired++;
+            id = range.firstExpired(time);
+        }
+        return expired;
+    }
+
+    /**
+     * Returns the tracked message with this id, or null. If the id is the head of the range, that message becomes
+     * tracked.
+     */
+    @Nullable
+    TrackedMessage track(long id) {
+        if (id == range.firstId() && !range.isEmpty()) {
+            tracked.add(trackOne(id));
+        }
+        return tracked.find(id);
+    }
+
+    /** Returns the first messages of the range whose bodies are in the given body queue. */
+    List<StoredMessage> firstInRange(int limit, long bodyQueue) {
+        List<StoredMessage> found = new ArrayList<>();
+        long id = range.firstId();
+        while (id < nextId() && found.size() < limit) {
+            StoredMessage message = bodies.locate(id);
+            boolean present = message.bodyQueue() == bodyQueue;
+            if (present) {
+                found.add(message);
+            }
+            long runLength = present ? 1 : Math.min(nextId() - id, bodies.moved.contiguousCount(id));
+            id = range.next(id + runLength);
+        }
+        return found;
+    }
+
+    /** Rewrites the body of a message in the range. Returns false if the range does not contain it. */
+    boolean rewriteInRange(DeliveryCommand.Rewritten rewritten, int slot, BatchContext batch) {
+        if (range.has(rewritten.id())) {
+            bodies.rewriteInRange(rewritten.id(), rewritten, slot, batch.uids, batch.runs);
+            return true;
+        }
+        return false;
+    }
+
+    /** Permanently removes the message, by an ack of its latest delivery or for another reason. */
+    void remove(TrackedMessage message, boolean acknowledged, ChangeRuns runs) {
+        tracked.remove(message);
+        onRemoved(message, acknowledged, runs);
+    }
+
+    private void onRemoved(TrackedMessage message, boolean acknowledged, ChangeRuns runs) {
+        settled.onRemoved(uid, message, acknowledged);
+        bodies.release(message, runs);
+    }
+
+    /** Whether the message was removed by an ack of this delivery. */
+    boolean wasAckedBy(long id, long entry) {
+        return range.hasPassed(id) && settled.wasAckedBy(uid, id, entry);
+    }
+
+    /** Deletes a message from the range. Returns false if the range does not contain it. */
+    boolean deleteFromRange(long id, ChangeRuns runs) {
+        boolean present = range.has(id);
+        if (present) {
+            removeFromRange(id, 1, runs);
+        }
+        return present;
+    }
+
+    /**
+     * Removes the ready and delayed messages. Leased messages stay with their workers but are not redelivered. Dead
+     * letters are kept.
+     */
+    long purge(BatchContext batch) {
+        ChangeRuns runs = batch.runs;
+        long count = range.count();
+        for (TrackedMessage message : tracked.removeWaiting()) {
+            onRemoved(message, false, runs);
+            count++;
+        }
+        tracked.inOrder().forEach(message -> message.purged = message.state == StoredState.LEASED);
+        while (!range.isEmpty()) {
+            removeFromRange(range.firstId(), range.consecutiveAtHead(), runs);
+        }
+        counters.purged += count;
+        returnable.onPurged(batch.queues.rules().purgesTakenMessages() ? range.firstId() : 0, tracked.inOrder());
+        batch.queues.recentTakes.drop(uid);
+        return count;
+    }
+
+    ReplicatedQueueStats.Settings settings() {
+        return settings;
+    }
+
+    void setSettings(ReplicatedQueueStats.Settings changed) {
+        settings = changed;
+    }
+
+    /** Releases the resources of a deleted queue. */
+    void drop(ChangeRuns runs) {
+        if (bodies.secondary.uid() > 0) {
+            runs.bodiesDropped(bodies.secondary.uid());
+        }
+        range.drop();
+        runs.dropped(this);
+    }
+
+    ReplicatedQueueStats stats() {
+        TrackedMessage head = trackedHead();
+        return new ReplicatedQueueStats(
+                name,
+                uid,
+                range.count() + tracked.count(StoredState.READY),
+                bytes(),
+                head == null ? range.firstId() : head.id,
+                nextId(),
+                head == null ? range.oldestSentAt() : head.sentAtMillis,
+                counters.taken,
+                counters.purged,
+                counters.putBack,
+                counters.refused,
+                new ReplicatedQueueStats.Deliveries(
+                        tracked.count(StoredState.LEASED),
+                        tracked.count(StoredState.DELAYED),
+                        tracked.dead(),
+                        tracked.blocked(),
+                        counters.acked,
+                        counters.redelivered,
+                        counters.deadLettered,
+                        counters.expired,
+                        head != null),
+                settings);
+    }
+
+    /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
+    List<StoredMessage> messages(Set<StoredState> states, long fromId, int limit) {
+        List<StoredMessage> found = new ArrayList<>();
+        Iterator<TrackedMessage> trackedMessages = tracked.from(fromId, states).iterator();
+        TrackedMessage next = nextIn(states, trackedMessages);
+        long rangeId = states.contains(StoredState.READY) ? range.next(fromId) : nextId();
+        while (found.size() < limit) {
+            long end = next == null ? nextId() : Math.min(nextId(), next.id);
+            if (rangeId < end) {
+                found.add(bodies.locate(rangeId).withExpiry(range.expires(rangeId)));
+                rangeId = range.next(rangeId + 1);
+            } else if (next != null) {
+                boolean blocked = next.state == StoredState.READY && !tracked.isAvailable(next);
+                found.add(StoredMessage.of(next, blocked, bodies.secondary.uid()));
+                next = nextIn(states, trackedMessages);
+            } else {
+                break;
+            }
+        }
+        return found;
+    }
+
+    private static @Nullable TrackedMessage nextIn(Set<StoredState> states, Iterator<TrackedMessage> messages) {
+        while (messages.hasNext()) {
+            TrackedMessage next = messages.next();
+            if (states.contains(next.state)) {
+                return next;
+            }
+        }
+        return null;
+    }
+
+    /** Switches to the rules of level 5. */
+    void upgradeToLevel5() {
+        range.upgradeToLevel5();
+        settled.register(uid, 0);
+    }
+
+    /** Switches to the rules of level 6. */
+    void upgradeToLevel6(Rules rules) {
+        if (rules.usesRuns()) {
+            returnable.upgradeToLevel6(tracked.inOrder());
+        }
+    }
+
+    void write(WireWriter out, int level) {
+        out.putString(name);
+        out.putVarint(uid);
+        out.putVarint(range.firstId());
+        counters.write(out);
+        settings.write(out, 1);
+        range.writeBacklog(out);
+        if (level >= CommandCodec.LEVEL_6) {
+            range.skipped.writeRuns(out, 0);
+        }
+        if (level > 1) {
+            settings.write(out, CommandCodec.LEVEL_5);
+            writeLevel5(out, level);
+        }
+        for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
+            settings.write(out, higher);
+        }
+    }
+
+    private void writeLevel5(WireWriter out, int level) {
+        returnable.write(out);
+        counters.writeLevel5(out);
+        bodies.write(out, range.firstId(), nextId(), level);
+        tracked.write(out, uid);
+        range.write(out, level);
+    }
+
+    /**
+     * @param interim non-null if the snapshot has an interim level
+     */
+    static QueueData read(WireReader in, String name, Queues queues, @Nullable InterimLevels interim) {
+        int level = queues.level();
+        long uid = in.getVarint(1, queues.nextUid() - 1, "queue uid");
+        long firstId = in.getVarint(1, Long.MAX_VALUE, "first id");
+        Counters counters = Counters.read(in, firstId);
+        ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL.read(in, 1);
+        Backlog backlog = Backlog.read(in, level, queues.bucketBudget);
+        if (firstId + backlog.messages() < firstId) {
+            throw in.malformed("ids of queue " + name + " past the largest number");
+        }
+        MessageIdRange range = new MessageIdRange(firstId, backlog);
+        if (level >= CommandCodec.LEVEL_6) {
+            range.readSkipped(in);
+        }
+        if (level > 1) {
+            settings = settings.read(in, CommandCodec.LEVEL_5);
+        }
+        QueueData queue = level > 1
+                ? readLevel5(in, name, uid, range, counters, queues, interim)
+                : new QueueData(name, uid, range, counters, queues.settled);
+        for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
+            settings = settings.read(in, higher);
+        }
+        queue.settings = settings;
+        if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
+            throw in.malformed("more messages were removed from queue " + name + " than were sent");
+        }
+        return queue;
+    }
+
+    private static QueueData readLevel5(
+            WireReader in,
+            String name,
+            long uid,
+            MessageIdRange range,
+            Counters counters,
+            Queues queues,
+            @Nullable InterimLevels interim) {
+        ReturnableIds returnable = ReturnableIds.read(
+                in, uid, range.firstId(), queues.rules().usesRuns(), interim == null ? null : queues.recentTakes);
+        counters.readLevel5(in, range);
+        long nextId = range.nextId();
+        MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());
+        TrackedMessages tracked = TrackedMessages.read(in, uid, nextId, bodies);
+        QueueData queue = new QueueData(name, uid, range, tracked, bodies, counters, queues.settled);
+        if (interim != null) {
+            interim.readSettled(in, uid);
+        }
+        range.read(in, queues.level());
+        queue.returnable = returnable;
+        return queue;
+    }
+}

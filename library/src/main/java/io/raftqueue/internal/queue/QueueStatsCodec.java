@@ -1,0 +1,119 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.UUID;
+
+/**
+ * Encodes queue stats and message metadata for clients. A client may run a different release than the server, so
+ * unknown settings are skipped.
+ */
+public final class QueueStatsCodec {
+    private QueueStatsCodec() {}
+
+    /**
+     * Writes the stats: string name, varints in the order of {@link ReplicatedQueueStats} and
+     * {@link ReplicatedQueueStats.Deliveries}, a flag; then the number of settings, each as number and value.
+     */
+    public static void write(ReplicatedQueueStats stats, WireWriter out) {
+        ReplicatedQueueStats.Deliveries deliveries = stats.deliveries();
+        out.putString(stats.name())
+                .putVarint(stats.uid())
+                .putVarint(stats.depth())
+                .putVarint(stats.bytes())
+                .putVarint(stats.headId())
+                .putVarint(stats.nextId())
+                .putSigned(stats.headSentAtMillis())
+                .putVarint(stats.taken())
+                .putVarint(stats.purged())
+                .putVarint(stats.putBack())
+                .putVarint(stats.refused())
+                .putVarint(deliveries.leased())
+                .putVarint(deliveries.delayed())
+                .putVarint(deliveries.dead())
+                .putVarint(deliveries.blocked())
+                .putVarint(deliveries.acked())
+                .putVarint(deliveries.redelivered())
+                .putVarint(deliveries.deadLettered())
+                .putVarint(deliveries.expired())
+                .putFlag(deliveries.headTracked())
+                .putVarint(stats.settings().values().size());
+        stats.settings()
+                .values()
+                .forEach((setting, value) -> out.putVarint(setting.number()).putVarint(value));
+    }
+
+    public static ReplicatedQueueStats read(WireReader in) {
+        return new ReplicatedQueueStats(
+                in.getString(Name.MAX_LENGTH, "queue name"),
+                in.getNumber("queue uid"),
+                in.getNumber("depth"),
+                in.getNumber("bytes"),
+                in.getNumber("head"),
+                in.getNumber("next id"),
+                in.getSigned(),
+                in.getNumber("taken"),
+                in.getNumber("purged"),
+                in.getNumber("put back"),
+                in.getNumber("refused"),
+                new ReplicatedQueueStats.Deliveries(
+                        in.getSmallNumber("leased"),
+                        in.getSmallNumber("delayed"),
+                        in.getSmallNumber("dead"),
+                        in.getSmallNumber("blocked"),
+                        in.getNumber("acked"),
+                        in.getNumber("redelivered"),
+                        in.getNumber("dead-lettered"),
+                        in.getNumber("expired"),
+                        in.getFlag()),
+                settings(in));
+    }
+
+    private static ReplicatedQueueStats.Settings settings(WireReader in) {
+        Map<Setting, Long> values = new EnumMap<>(Setting.class);
+        for (int remaining = in.getCount(0, Integer.MAX_VALUE, 2, "number of settings"); remaining > 0; remaining--) {
+            Setting setting = Setting.of(in.getNumber("setting"));
+            long value = in.getNumber("value of a setting");
+            if (setting != null) {
+                values.put(setting, value);
+            }
+        }
+        return ReplicatedQueueStats.Settings.INITIAL.with(values);
+    }
+
+    /** Writes a message's metadata, without its body: varints and flags in the order of {@link StoredMessage}. */
+    public static void write(StoredMessage message, WireWriter out) {
+        UUID holder = message.holder();
+        out.putVarint(message.id())
+                .putVarint(message.bodyQueue())
+                .putVarint(message.body())
+                .putByte(message.state().number())
+                .putFlag(message.blocked())
+                .putVarint(message.until())
+                .putVarint(message.expires())
+                .putVarint(message.deliveries())
+                .putFlag(holder != null);
+        if (holder != null) {
+            out.putUuid(holder);
+        }
+        out.putVarint(message.errorQueue()).putVarint(message.errorBody());
+    }
+
+    public static StoredMessage readMessage(WireReader in) {
+        return new StoredMessage(
+                in.getNumber("id"),
+                in.getNumber("body queue"),
+                in.getNumber("id of a body"),
+                StoredState.of(in.getByte()),
+                in.getFlag(),
+                in.getNumber("end of a lease or delay"),
+                in.getNumber("expiry time"),
+                in.getSmallNumber("number of deliveries"),
+                in.getFlag() ? in.getUuid() : null,
+                in.getNumber("queue of an error"),
+                in.getNumber("id of an error"));
+    }
+}

@@ -1,0 +1,200 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stats of one queue at an applied index, identical on all members at that index. Counters count messages, not
+ * commands, since the queue was created.
+ *
+ * @param uid the queue's unique id; a queue recreated under the same name has a different one
+ * @param depth ready messages, including those blocked by their group
+ * @param bytes payload bytes of all ready, leased and delayed messages. Exact until more than 65,536 have been waiting
+ *     at once, or 131,072 in other queues with a byte limit; after that, if messages are taken in order, the error is
+ *     at most 1/16,384 of the peak backlog in bytes. For a queue without a byte limit, the corresponding values are 256
+ *     and 1/64
+ * @param headId the id of the next message to deliver, or of the next message sent if none is ready
+ * @param nextId the id of the next message sent
+ * @param headSentAtMillis the wall clock send time of the head, interpolated in a long backlog; 0 if no message is
+ *     ready
+ * @param taken messages removed by takes and not returned
+ * @param purged messages removed by purges or deleted individually
+ * @param putBack the number of times a taken message was returned
+ * @param refused messages rejected because the queue was full
+ */
+public record ReplicatedQueueStats(
+        String name,
+        long uid,
+        long depth,
+        long bytes,
+        long headId,
+        long nextId,
+        long headSentAtMillis,
+        long taken,
+        long purged,
+        long putBack,
+        long refused,
+        Deliveries deliveries,
+        Settings settings) {
+    /**
+     * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
+     */
+    public static final int MAX_LEASED = 100_000;
+
+    /**
+     * The lease, delay and dead-letter stats of a queue.
+     *
+     * @param leased currently leased messages
+     * @param delayed currently delayed messages
+     * @param dead dead letters
+     * @param blocked ready messages that are blocked by another message of their group
+     * @param acked acknowledged messages
+     * @param redelivered the number of redeliveries
+     * @param deadLettered the number of times a message was dead-lettered
+     * @param expired messages dropped because their TTL elapsed
+     * @param headTracked whether the next message to deliver is already tracked, so that leasing it needs no additional
+     *     heap
+     */
+    public record Deliveries(
+            int leased,
+            int delayed,
+            int dead,
+            int blocked,
+            long acked,
+            long redelivered,
+            long deadLettered,
+            long expired,
+            boolean headTracked) {
+        /** The stats of a queue that has never leased a message. */
+        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false);
+    }
+
+    /** The value of each {@link Setting} of the queue. */
+    public record Settings(Map<Setting, Long> values) {
+        public static final Settings INITIAL = of(Setting::initial);
+
+        public static Settings of(ToLongFunction<Setting> values) {
+            Map<Setting, Long> all = new EnumMap<>(Setting.class);
+            for (Setting setting : Setting.values()) {
+                all.put(setting, values.applyAsLong(setting));
+            }
+            return new Settings(Collections.unmodifiableMap(all));
+        }
+
+        public long get(Setting setting) {
+            return Objects.requireNonNull(values.get(setting));
+        }
+
+        /**
+         * Whether a message sent now must be tracked from the start, because it differs from the rest of the queue or
+         * may be dead-lettered without being leased.
+         *
+         * @param delay -1 to use the queue's setting
+         * @param timeToLive -1 to use the queue's setting
+         */
+        public boolean requiresTracking(boolean grouped, long delay, long timeToLive) {
+            long defaultTtl = get(Setting.TIME_TO_LIVE);
+            boolean usesDefaultTtl = timeToLive < 0 || (timeToLive == 0 && defaultTtl == 0);
+            return grouped
+                    || (delay >= 0 ? delay : get(Setting.DELAY)) > 0
+                    || !usesDefaultTtl
+                    || (defaultTtl > 0 && get(Setting.KEEP_EXPIRED) == 1);
+        }
+
+        /**
+         * Whether a message would expire before it can be delivered.
+         *
+         * @param delay -1 to use the queue's setting
+         * @param timeToLive -1 to use the queue's setting
+         */
+        public boolean expiresBeforeDelivery(boolean grouped, long delay, long timeToLive) {
+            long wait = delay >= 0 ? delay : grouped ? 0 : get(Setting.DELAY);
+            long ttl = timeToLive >= 0 ? timeToLive : get(Setting.TIME_TO_LIVE);
+            return ttl > 0 && wait >= ttl;
+        }
+
+        Settings with(Map<Setting, Long> changed) {
+            return of(setting -> changed.getOrDefault(setting, get(setting)));
+        }
+
+        /** Writes the settings introduced at the given level. */
+        void write(WireWriter out, int level) {
+            for (Setting setting : Setting.values()) {
+                if (setting.level() == level) {
+                    out.putVarint(get(setting));
+                }
+            }
+        }
+
+        /** Reads the settings introduced at the given level, and returns a copy with their values. */
+        Settings read(WireReader in, int level) {
+            return of(setting -> setting.level() == level
+                    ? in.getVarint(setting.min(), setting.max(), "setting " + setting)
+                    : get(setting));
+        }
+    }
+
+    /** Returns the number of messages ever accepted: those still in the queue plus those removed. */
+    public long sent() {
+        return totalMessages() + taken + purged + deliveries.acked() + deliveries.expired();
+    }
+
+    /**
+     * Returns the number of messages that can be delivered now: ready and not blocked by their group.
+     *
+     * @param leased whether they would be leased, which is subject to {@link #MAX_LEASED}
+     */
+    public long available(boolean leased) {
+        return settings.get(Setting.PAUSED) == 1 || (leased && deliveries.leased() >= MAX_LEASED)
+                ? 0
+                : depth - deliveries.blocked();
+    }
+
+    /** Whether more messages are available than in {@code before}, which is null if the queue did not exist. */
+    public boolean hasMoreAvailableThan(@Nullable ReplicatedQueueStats before) {
+        return before == null
+                ? available(false) > 0
+                : available(false) > before.available(false) || available(true) > before.available(true);
+    }
+
+    public long maxMessages() {
+        return settings.get(Setting.MAX_MESSAGES);
+    }
+
+    public long maxBytes() {
+        return settings.get(Setting.MAX_BYTES);
+    }
+
+    /** Returns the number of messages in the queue, in any state. */
+    public long totalMessages() {
+        return liveMessages() + deliveries.dead();
+    }
+
+    /** Returns the number of messages that count towards {@link #maxMessages}. */
+    private long liveMessages() {
+        return depth + deliveries.leased() + deliveries.delayed();
+    }
+
+    /** Returns how many more messages fit, ignoring the byte limit; {@link Long#MAX_VALUE} if unlimited. */
+    public long remainingCapacity() {
+        return maxMessages() == 0 ? Long.MAX_VALUE : Math.max(0, maxMessages() - liveMessages());
+    }
+
+    /** Whether the queue has reached its message limit or its byte limit. */
+    public boolean isFull() {
+        return remainingCapacity() == 0 || (maxBytes() > 0 && bytes >= maxBytes());
+    }
+
+    /** Returns a human-readable description of the queue's contents and limits. */
+    public String describeUsage() {
+        return "it holds " + liveMessages() + " messages (" + depth + " ready, " + deliveries.leased() + " leased, "
+                + deliveries.delayed() + " delayed" + (maxMessages() > 0 ? "; maxMessages " + maxMessages() : "") + ")"
+                + (maxBytes() > 0 ? " of " + bytes + " bytes (maxBytes " + maxBytes() + ")" : "");
+    }
+}

@@ -1,0 +1,72 @@
+package io.raftqueue.internal.queue;
+
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A message that is stored individually rather than as part of a range: see {@link QueueData}. Only
+ * {@link TrackedMessages} changes its state.
+ */
+final class TrackedMessage {
+    final long id;
+    final long bytes;
+    final long sentAtMillis;
+
+    /** The log location of the body: under the queue's uid, or among the secondary bodies. */
+    long bodyQueue;
+
+    long body;
+
+    StoredState state = StoredState.READY;
+
+    /** The cluster time at which the lease or delay expires, or 0 if there is neither. */
+    long until;
+
+    /** The cluster time at which the message expires unless it is leased; 0 for never. */
+    long expires;
+
+    /** The TTL from the send, restarted by a requeue; 0 for none, -1 to use the queue's setting. */
+    long timeToLive = -1;
+
+    /**
+     * The {@link Group#hash} of the message's group, or 0. Messages of a group are delivered one at a time, in order.
+     */
+    long group;
+
+    /** The delivery count since the message was sent or requeued. */
+    int deliveries;
+
+    /** The Raft index of the entry that last leased the message, or 0. It identifies that delivery. */
+    long entry;
+
+    /** Whether that delivery has ended without a redelivery, because the message was nacked or dead-lettered. */
+    boolean fenced;
+
+    /** Whether the message was delivered more than once. */
+    boolean redelivered;
+
+    /** The member that last leased the message. */
+    @Nullable
+    UUID holder;
+
+    /** The number of the last error text among the secondary bodies, or 0. */
+    long errorBody;
+
+    long errorBytes;
+
+    /** Whether the queue was purged while the message was leased, so that it must not be redelivered. */
+    boolean purged;
+
+    TrackedMessage(long id, long bodyQueue, long body, long bytes, long sentAtMillis) {
+        this.id = id;
+        this.bodyQueue = bodyQueue;
+        this.body = body;
+        this.bytes = bytes;
+        this.sentAtMillis = sentAtMillis;
+    }
+
+    /** Whether the TTL has elapsed. An expired message is never delivered, although it may be removed later. */
+    boolean hasExpired(long time) {
+        return expires > 0 && expires <= time;
+    }
+}

@@ -1,0 +1,158 @@
+package io.raftqueue.internal.remote;
+
+import io.raftqueue.internal.queue.QueueStatsCodec;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.ResultCodec;
+import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server's response to a client request.
+ *
+ * @param level see {@link QueueBackend#formatLevel}
+ * @param secret see {@link QueueBackend#secret}
+ * @param leader the HTTP address of the leader, or empty if it is unknown
+ * @param statusLine the server's one-line status; empty unless this responds to a stats request
+ * @param queues the current stats of the queues in the request; null for a queue that does not exist
+ * @param results one per command; null where the command failed
+ * @param failures keyed by command position. Other requests use 0, and a stats request also uses the 1-based position
+ *     of a queue
+ * @param bodies the bodies of the fetched or browsed messages
+ * @param messages the browsed messages
+ */
+record ProtocolResponse(
+        int level,
+        long secret,
+        String leader,
+        String statusLine,
+        Map<String, @Nullable ReplicatedQueueStats> queues,
+        List<@Nullable Result> results,
+        Map<Integer, ClientFailure> failures,
+        List<Body> bodies,
+        QueueBackend.@Nullable Messages messages) {
+
+    /**
+     * A message body, encoded by {@link io.raftqueue.internal.queue.MessageCodec}.
+     *
+     * @param queue with {@code body}, its location in the log
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Body(long queue, long body, byte[] bytes) {}
+
+    private static final int MAX_TEXT_LENGTH = 1 << 16;
+    private static final Result NONE = new Result.Done();
+
+    byte[] encoded() {
+        long size = 256 + 64L * queues.size() + 8L * results.size();
+        for (Body body : bodies) {
+            size += 24 + body.bytes().length;
+        }
+        WireWriter out = new WireWriter((int) Math.min(size, Integer.MAX_VALUE / 2));
+        out.putByte(ClientRequest.VERSION)
+                .putByte(level)
+                .putVarint(secret)
+                .putString(leader)
+                .putString(statusLine)
+                .putVarint(queues.size());
+        queues.forEach((name, stats) -> {
+            out.putFlag(stats != null);
+            if (stats == null) {
+                out.putString(name);
+            } else {
+                QueueStatsCodec.write(stats, out);
+            }
+        });
+        byte[] encoded = results.isEmpty()
+                ? new byte[0]
+                : ResultCodec.encode(results.stream()
+                        .map(result -> result == null ? NONE : result)
+                        .toList());
+        out.putVarint(encoded.length).putBytes(encoded);
+        out.putVarint(failures.size());
+        failures.forEach((position, failure) ->
+                out.putVarint(position).putByte(failure.kind().number).putString(failure.text()));
+        out.putVarint(bodies.size());
+        for (Body body : bodies) {
+            out.putVarint(body.queue()).putVarint(body.body()).putVarint(body.bytes().length);
+            out.putBytes(body.bytes());
+        }
+        out.putFlag(messages != null);
+        if (messages != null) {
+            write(messages, out);
+        }
+        return out.toByteArray();
+    }
+
+    private static void write(QueueBackend.Messages messages, WireWriter out) {
+        out.putVarint(messages.queueUid())
+                .putVarint(messages.clusterTime())
+                .putVarint(messages.members().size());
+        messages.members().forEach((member, name) -> out.putUuid(member).putString(name));
+        out.putVarint(messages.messages().size());
+        messages.messages().forEach(message -> QueueStatsCodec.write(message, out));
+    }
+
+    static ProtocolResponse decode(byte[] bytes) {
+        WireReader in = new WireReader("response to a client", bytes);
+        int version = in.getByte();
+        if (version != ClientRequest.VERSION) {
+            throw in.malformed("version " + version + " is not supported by this release");
+        }
+        int level = in.getByte();
+        long secret = in.getNumber("secret");
+        String leader = in.getString(MAX_TEXT_LENGTH, "address of the leader");
+        String statusLine = in.getString(MAX_TEXT_LENGTH, "status");
+        Map<String, @Nullable ReplicatedQueueStats> queues = new LinkedHashMap<>();
+        for (int remaining = in.getCount(0, Integer.MAX_VALUE, 2, "number of queues"); remaining > 0; remaining--) {
+            ReplicatedQueueStats stats = in.getFlag() ? QueueStatsCodec.read(in) : null;
+            queues.put(stats == null ? in.getString(Name.MAX_LENGTH, "queue name") : stats.name(), stats);
+        }
+        byte[] encoded = in.getBytes("results");
+        List<@Nullable Result> results = encoded.length == 0 ? List.of() : new ArrayList<>(ResultCodec.decode(encoded));
+        Map<Integer, ClientFailure> failures = new HashMap<>();
+        for (int remaining = in.getCount(0, Integer.MAX_VALUE, 3, "number of failures"); remaining > 0; remaining--) {
+            int position = in.getSmallNumber("position of a failure");
+            failures.put(
+                    position,
+                    new ClientFailure(
+                            ClientFailure.Kind.of(in.getByte()), in.getString(in.remaining(), "text of a failure")));
+            if (position < results.size()) {
+                results.set(position, null);
+            }
+        }
+        int count = in.getCount(0, Integer.MAX_VALUE, 3, "number of bodies");
+        List<Body> bodies = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            bodies.add(new Body(in.getNumber("body queue"), in.getNumber("id of a body"), in.getBytes("body")));
+        }
+        QueueBackend.Messages messages = in.getFlag() ? messages(in) : null;
+        in.end();
+        return new ProtocolResponse(level, secret, leader, statusLine, queues, results, failures, bodies, messages);
+    }
+
+    private static QueueBackend.Messages messages(WireReader in) {
+        long uid = in.getNumber("queue uid");
+        long time = in.getNumber("cluster time");
+        Map<UUID, String> members = new HashMap<>();
+        for (int remaining = in.getCount(0, Integer.MAX_VALUE, 17, "number of members"); remaining > 0; remaining--) {
+            members.put(in.getUuid(), in.getString(MAX_TEXT_LENGTH, "name of a member"));
+        }
+        int count = in.getCount(0, Integer.MAX_VALUE, 11, "number of messages");
+        List<StoredMessage> messages = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            messages.add(QueueStatsCodec.readMessage(in));
+        }
+        return new QueueBackend.Messages(uid, messages, time, members);
+    }
+}

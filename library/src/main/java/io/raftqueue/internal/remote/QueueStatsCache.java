@@ -1,0 +1,94 @@
+package io.raftqueue.internal.remote;
+
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.remote.Servers.ServerReply;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the queue stats last reported by servers. A response is at least as fresh as the time of its request, so the
+ * response to the later request wins. Thread-safe.
+ */
+final class QueueStatsCache {
+    /** More entries than there can be queues, so some of them must be stale. */
+    private static final int EVICTION_THRESHOLD = 2 * ClientRequest.MAX_QUEUES;
+
+    private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /**
+     * @param requestedAt the {@link System#nanoTime()} of the request
+     */
+    private record CachedStats(@Nullable ReplicatedQueueStats figures, long requestedAt) {}
+
+    private final Map<String, CachedStats> cache = new ConcurrentHashMap<>();
+
+    final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
+
+    @Nullable
+    ReplicatedQueueStats figures(String queue) {
+        CachedStats last = cache.get(queue);
+        return last == null ? null : last.figures();
+    }
+
+    List<ReplicatedQueueStats> all() {
+        return cache.values().stream()
+                .map(CachedStats::figures)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** Returns whether the cached stats are older than the given time. */
+    boolean isOlder(String queue, long than) {
+        CachedStats last = cache.get(queue);
+        return last == null || last.requestedAt() - than < 0;
+    }
+
+    /** Replaces the cache with the stats of all existing queues. */
+    void replaceAll(ServerReply reply) {
+        cache.entrySet()
+                .removeIf(entry -> entry.getValue().requestedAt() - reply.requestedAt() < 0
+                        && !reply.response().queues().containsKey(entry.getKey()));
+        update(reply);
+    }
+
+    /** Caches the stats in a response, and notifies the listeners of queues that have more messages than before. */
+    void update(ServerReply reply) {
+        reply.response().queues().forEach((queue, figures) -> {
+            CachedStats next = new CachedStats(figures, reply.requestedAt());
+            CachedStats[] before = new CachedStats[1];
+            cache.compute(queue, (name, last) -> {
+                before[0] = last;
+                return last == null || next.requestedAt() - last.requestedAt() >= 0 ? next : last;
+            });
+            if (figures != null && figures.hasMoreAvailableThan(before[0] == null ? null : before[0].figures())) {
+                notifyListeners(queue);
+            }
+        });
+        if (cache.size() > EVICTION_THRESHOLD) {
+            cache.values().removeIf(entry -> reply.requestedAt() - entry.requestedAt() > MAX_AGE_NANOS);
+        }
+    }
+
+    /**
+     * Handles a long-poll response. Its stats are accepted if they show messages, even though that server may lag
+     * behind another.
+     */
+    void onArrival(ServerReply reply) {
+        reply.response().queues().forEach((queue, figures) -> {
+            if (figures != null && figures.available(false) > 0) {
+                cache.put(queue, new CachedStats(figures, reply.requestedAt()));
+            }
+            notifyListeners(queue);
+        });
+    }
+
+    void notifyListeners(String queue) {
+        listeners.forEach(listener -> listener.accept(queue));
+    }
+}

@@ -1,0 +1,64 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.OverloadedException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.log.BackupOrigin;
+import io.raftqueue.internal.log.LogException;
+import io.raftqueue.internal.log.OutgoingBackup;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Writes the latest snapshot and its messages on the calling thread. While the node is serving traffic, it pauses after
+ * each chunk for longer than the read took, to leave disk bandwidth for that traffic.
+ */
+final class ThrottledBackup {
+    private static final int PAUSE_FACTOR = 2;
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final ReplicaCore core;
+    private final Supplier<RaftQueueException> closedException;
+
+    /**
+     * @param closedException supplies the exception to throw if the node closes during the backup
+     */
+    ThrottledBackup(ReplicaCore core, Supplier<RaftQueueException> closedException) {
+        this.core = core;
+        this.closedException = closedException;
+    }
+
+    void write(OutputStream out) throws IOException, InterruptedException {
+        BackupOrigin origin = new BackupOrigin(core.env.wallMillis().getAsLong(), core.wallClock.latest());
+        try (OutgoingBackup backup = OutgoingBackup.begin(core.log, origin)) {
+            if (backup == null) {
+                throw new IllegalStateException("a node that applied something has a snapshot");
+            }
+            for (byte[] chunk = next(backup); chunk.length > 0; chunk = next(backup)) {
+                out.write(chunk);
+            }
+            if (!backup.isIntact()) {
+                throw new OverloadedException("the backup is incomplete: node "
+                        + core.env.self().name()
+                        + " could not retain its messages, because its disk is nearly full or it had to "
+                        + "catch up with the others; retry, or try another node");
+            }
+            out.flush();
+        } catch (LogException closed) {
+            RaftQueueException failure = closedException.get();
+            failure.addSuppressed(closed);
+            throw failure;
+        }
+    }
+
+    private byte[] next(OutgoingBackup backup) throws InterruptedException {
+        long logEnd = core.log.lastIndex();
+        long startedAt = System.nanoTime();
+        byte[] chunk = backup.next();
+        if (core.log.lastIndex() != logEnd) {
+            TimeUnit.NANOSECONDS.sleep(Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (System.nanoTime() - startedAt)));
+        }
+        return chunk;
+    }
+}

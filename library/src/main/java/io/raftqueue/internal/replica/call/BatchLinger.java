@@ -1,0 +1,61 @@
+package io.raftqueue.internal.replica.call;
+
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides how long a session's next batch waits for more commands. An entry costs each member an fsync and several
+ * messages, while one more command in it costs little. Times are in nanoseconds. Owned by the Raft thread.
+ */
+final class BatchLinger {
+    private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private long sentAt;
+    private long respondedAt;
+
+    /**
+     * How long to wait for completed callers to submit again: as long as their response took, so that latency at most
+     * doubles.
+     */
+    private long resubmitWindow;
+
+    /** The number of outstanding commands at the last response. */
+    private int concurrency;
+
+    /** Whether the latest batch immediately followed the previous response. */
+    private boolean busy;
+
+    void onSent(long now) {
+        sentAt = now;
+        busy = remainingWindow(now) > 0;
+    }
+
+    /**
+     * @param outstanding the commands that are queued or in flight, including those completing now
+     */
+    void onResponse(int outstanding, long batchSentAt, long now) {
+        concurrency = now == respondedAt ? Math.max(concurrency, outstanding) : outstanding;
+        respondedAt = now;
+        resubmitWindow = Math.min(MAX_LINGER_NANOS, now - batchSentAt);
+    }
+
+    /**
+     * Returns how long these commands wait for more; 0 to send them now. The first batch waits for half of the observed
+     * concurrency, and later ones until they are as large as those in flight. So one half is being written while the
+     * other half resubmits. Up to three callers never wait for each other.
+     */
+    long nanos(int waiting, int batchesInFlight, int commandsInFlight, long now) {
+        if (batchesInFlight == 0) {
+            return waiting >= concurrency / 2 ? 0 : remainingWindow(now);
+        }
+        return waiting * batchesInFlight >= commandsInFlight ? 0 : Math.max(0, MAX_LINGER_NANOS - (now - sentAt));
+    }
+
+    /** Returns the time within which another batch is expected, or 0 if none is. */
+    long busyNanos(long now) {
+        return busy ? remainingWindow(now) : 0;
+    }
+
+    private long remainingWindow(long now) {
+        return resubmitWindow == 0 ? 0 : Math.max(0, resubmitWindow - (now - respondedAt));
+    }
+}

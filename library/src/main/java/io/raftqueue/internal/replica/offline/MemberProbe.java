@@ -1,0 +1,105 @@
+package io.raftqueue.internal.replica.offline;
+
+import io.raftqueue.internal.net.PeerCodec;
+import io.raftqueue.internal.net.PeerConnections;
+import io.raftqueue.internal.net.PeerMessage.Envelope;
+import io.raftqueue.internal.net.PeerMessage.Hello;
+import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.net.PeerPort;
+import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.tls.NodeTls;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Probes the members of a stopped node's cluster for their identity, as discovery does. They respond to the node's own
+ * address, which is free while it is stopped.
+ */
+final class MemberProbe implements PeerPort.Listener {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
+    private static final long PAUSE_MILLIS = 200;
+    private static final int CONNECT_MILLIS = 1_000;
+
+    /**
+     * The node found at an address.
+     *
+     * @param incarnation that of its directory; null if it listens but does not identify itself
+     */
+    record ProbeResult(
+            @Nullable UUID incarnation,
+            @Nullable HelloResponse response,
+            @Nullable String problem) {}
+
+    private final Map<String, ProbeResult> found = new ConcurrentHashMap<>();
+
+    private MemberProbe() {}
+
+    /**
+     * Returns the nodes at these Raft addresses, omitting addresses where nothing listens.
+     *
+     * @throws IOException if this node's own address cannot be used
+     */
+    static Map<String, ProbeResult> probe(
+            String name, HostPort localAddress, Collection<String> addresses, @Nullable NodeTls tls)
+            throws IOException, InterruptedException {
+        var listener = new MemberProbe();
+        long start = UUID.randomUUID().getLeastSignificantBits();
+        try (var connections = new PeerConnections(localAddress, false, start, tls, listener)) {
+            connections.listen();
+            connections.open();
+            UUID anonymous =
+                    UUID.randomUUID(); // not the node's own incarnation, so that the others do not consider it up
+            long startedAt = System.nanoTime();
+            while (!listener.found.keySet().containsAll(addresses) && System.nanoTime() - startedAt < TIMEOUT_NANOS) {
+                for (String address : addresses) {
+                    if (!listener.found.containsKey(address)) {
+                        var hello =
+                                new Envelope(null, anonymous, name, localAddress.toString(), null, new Hello(address));
+                        connections.send(address, null, PeerCodec.encode(hello), false);
+                    }
+                }
+                Thread.sleep(PAUSE_MILLIS);
+            }
+            for (String address : addresses) {
+                if (!listener.found.containsKey(address) && listens(address)) {
+                    listener.found.put(address, new ProbeResult(null, null, connections.connectionProblem(address)));
+                }
+            }
+        }
+        return listener.found;
+    }
+
+    private static boolean listens(String address) {
+        HostPort at = HostPort.parse("address", address, HostPort.Use.CONNECT);
+        try {
+            PeerConnections.connect(at.resolve(), CONNECT_MILLIS).close();
+            return true;
+        } catch (IOException unreachable) {
+            return false;
+        }
+    }
+
+    @Override
+    public void onFrame(HostPort source, byte[] frame, boolean inline) {
+        Envelope envelope = PeerCodec.decode(frame);
+        if (envelope.message() instanceof HelloResponse response) {
+            found.put(response.probedAddress(), new ProbeResult(envelope.sender(), response, null));
+        }
+    }
+
+    @Override
+    public void onGreeting(HostPort source, long start) {}
+
+    @Override
+    public boolean isMember(HostPort source) {
+        return false;
+    }
+
+    @Override
+    public void onClosed(HostPort source) {}
+}

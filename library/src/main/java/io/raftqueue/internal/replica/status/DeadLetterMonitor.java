@@ -1,0 +1,56 @@
+package io.raftqueue.internal.replica.status;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.Role;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs on the leader when a queue has new dead letters, whatever the cause: a worker on any node, an expired lease, or
+ * a TTL. Writes at most one line per minute and queue. Not thread-safe.
+ */
+public final class DeadLetterMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(DeadLetterMonitor.class);
+    private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /**
+     * @param logged the cumulative number of dead letters at the last log line
+     */
+    private record Seen(long uid, long logged, long quietUntil) {}
+
+    private final Map<String, Seen> seen = new HashMap<>();
+    private boolean isLeader;
+
+    public void check(NodeStatus status, List<ReplicatedQueueStats> queues, long now) {
+        // A new leader does not report dead letters from before its term.
+        boolean wasLeader = isLeader;
+        isLeader = status.ready() && status.role() == Role.LEADER;
+        seen.keySet().retainAll(queues.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet()));
+        for (ReplicatedQueueStats queue : queues) {
+            long total = queue.deliveries().deadLettered();
+            Seen before = seen.get(queue.name());
+            if (before == null || before.uid() != queue.uid() || !wasLeader) {
+                before = new Seen(queue.uid(), wasLeader ? 0 : total, now);
+            }
+            long added = total - before.logged();
+            if (isLeader && added > 0 && now - before.quietUntil() >= 0) {
+                LOG.warn(
+                        "queue {} has {} new dead letter{}, and {} in all: GET /queues/{}/messages?state=dead shows why,"
+                                + " and so does deadLetters()",
+                        queue.name(),
+                        added,
+                        added == 1 ? "" : "s",
+                        queue.deliveries().dead(),
+                        queue.name());
+                before = new Seen(queue.uid(), total, now + MINUTE_NANOS);
+            }
+            seen.put(queue.name(), before);
+        }
+    }
+}

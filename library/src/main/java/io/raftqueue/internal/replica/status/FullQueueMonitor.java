@@ -1,0 +1,53 @@
+package io.raftqueue.internal.replica.status;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs, based on the queue stats, when a full queue starts to reject sends and when it has capacity again: two lines,
+ * however many sends are rejected. Not thread-safe.
+ */
+public final class FullQueueMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(FullQueueMonitor.class);
+    /** Debounces reports: a queue may hover at its limit, accepting a message now and then. */
+    private static final long DEBOUNCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private record Seen(long uid, long rejected, long rejectedAt, boolean logged) {}
+
+    private final Map<String, Seen> seen = new HashMap<>();
+    private boolean wasReady;
+
+    public void check(NodeStatus status, List<ReplicatedQueueStats> queues, long now) {
+        // A node that is catching up replays old rejections.
+        boolean live = wasReady && status.ready();
+        wasReady = status.ready();
+        seen.keySet().retainAll(queues.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet()));
+        for (ReplicatedQueueStats queue : queues) {
+            Seen before = seen.get(queue.name());
+            if (before == null || before.uid() != queue.uid()) {
+                before = new Seen(queue.uid(), live ? 0 : queue.refused(), now, false);
+            }
+            boolean rejecting = live && queue.refused() > before.rejected();
+            long rejectedAt = rejecting ? now : before.rejectedAt();
+            boolean logged = before.logged();
+            if (rejecting && !logged) {
+                logged = true;
+                LOG.warn(
+                        "queue {} is full, and refuses sends: {}; receive or purge some, or raise the limit",
+                        queue.name(),
+                        queue.describeUsage());
+            } else if (logged && !queue.isFull() && now - rejectedAt >= DEBOUNCE_NANOS) {
+                logged = false;
+                LOG.warn("queue {} has capacity again: {}", queue.name(), queue.describeUsage());
+            }
+            seen.put(queue.name(), new Seen(queue.uid(), queue.refused(), rejectedAt, logged));
+        }
+    }
+}

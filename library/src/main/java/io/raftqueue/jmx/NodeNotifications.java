@@ -1,0 +1,81 @@
+package io.raftqueue.jmx;
+
+import io.raftqueue.MemberStatus;
+import io.raftqueue.NodeListener;
+import io.raftqueue.Role;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes a node's events as JMX notifications. Each message is self-contained, so any console can display it. */
+final class NodeNotifications implements NodeListener {
+    private final String node;
+    private final Runnable queuesChangedAction;
+    private final Consumer<String> queueFullAction;
+    final NotificationSender sender;
+
+    /** Confined to the event thread. */
+    private String lastMembers = "";
+
+    NodeNotifications(String node, Runnable queuesChangedAction, Consumer<String> queueFullAction) {
+        this.node = node;
+        this.queuesChangedAction = queuesChangedAction;
+        this.queueFullAction = queueFullAction;
+        this.sender = new NotificationSender(
+                node,
+                NotificationSender.info("role", "This node's role changed"),
+                NotificationSender.info("leader", "The leader changed, or is no longer known"),
+                NotificationSender.info("members", "The membership changed"),
+                NotificationSender.info("queue.full", "A send was rejected because a queue is at its limit"),
+                NotificationSender.info("disk", "The disk is nearly full, or has free space again"),
+                NotificationSender.info("failed", "This node failed permanently"));
+    }
+
+    @Override
+    public void roleChanged(Role from, Role to, long term) {
+        sender.emit("role", node + " was " + from.title() + " and is " + to.title() + " in term " + term);
+    }
+
+    @Override
+    public void leaderChanged(@Nullable String leaderId, long term) {
+        sender.emit(
+                "leader",
+                leaderId == null
+                        ? node + " knows of no leader in term " + term
+                        : leaderId + " is leader in term " + term);
+    }
+
+    @Override
+    public void membersChanged(List<MemberStatus> members) {
+        String now = members.stream()
+                .map(member -> member.id() + "=" + member.raftAddress() + (member.voter() ? "" : " (learner)"))
+                .collect(Collectors.joining(", ", "members are ", ""));
+        if (!now.equals(
+                lastMembers)) { // a change raises one event when it is appended and another when it is committed
+            lastMembers = now;
+            sender.emit("members", now);
+        }
+    }
+
+    @Override
+    public void queuesChanged() {
+        queuesChangedAction.run();
+    }
+
+    @Override
+    public void queueFull(String queue) {
+        sender.emit("queue.full", "queue " + queue + " is full: sends are rejected");
+        queueFullAction.accept(queue);
+    }
+
+    @Override
+    public void diskTrouble(String description) {
+        sender.emit("disk", description);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        sender.emit("failed", node + " failed permanently: " + cause);
+    }
+}

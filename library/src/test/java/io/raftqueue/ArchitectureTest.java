@@ -1,0 +1,429 @@
+package io.raftqueue;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitCallTarget;
+import com.tngtech.archunit.core.domain.JavaCall;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.raftqueue.internal.net.PeerMessage;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The library's architecture: allowed dependencies between packages, and what the deterministic packages must not use.
+ */
+class ArchitectureTest {
+    private static final String API = "io.raftqueue";
+    private static final String INTERNAL = "io.raftqueue.internal.";
+    private static final String REPLICA = INTERNAL + "replica";
+    private static final String HTTP = INTERNAL + "http";
+
+    private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
+
+    static final JavaClasses CLASSES = new ClassFileImporter()
+            .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
+
+    /** Each package, followed by what it may depend on besides itself, the JDK and annotations. */
+    static Stream<Arguments> dependencyRules() {
+        return Stream.of(
+                rule("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
+                rule(INTERNAL + "text.."),
+                rule(INTERNAL + "access..", INTERNAL + "text..", "org.slf4j.."),
+                rule(
+                        INTERNAL + "tls..",
+                        API,
+                        INTERNAL + "text..",
+                        "javax.net.ssl..",
+                        "javax.security.auth.x500..",
+                        "org.slf4j.."),
+                rule(INTERNAL + "httpclient..", INTERNAL + "text..", "javax.net.ssl.."),
+                rule(INTERNAL + "spi..", API, INTERNAL + "remote..", INTERNAL + "tls.."),
+                rule(INTERNAL + "wire.."),
+                rule(INTERNAL + "lifecycle..", "org.slf4j.."),
+                rule(INTERNAL + "heap.."),
+                rule(INTERNAL + "queue..", INTERNAL + "text..", INTERNAL + "wire.."),
+                rule(INTERNAL + "consensus..", INTERNAL + "wire.."),
+                rule(
+                        INTERNAL + "log..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "consensus..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "net..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        "javax.net.ssl..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "membership..",
+                        API,
+                        INTERNAL + "text..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "jgroups..",
+                        API,
+                        INTERNAL + "text..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        "org.jgroups.."),
+                rule(
+                        REPLICA + ".call..",
+                        API,
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        INTERNAL + "membership..",
+                        "org.slf4j.."),
+                rule(
+                        REPLICA + ".status..",
+                        API,
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        INTERNAL + "membership..",
+                        "org.slf4j.."),
+                rule(
+                        REPLICA,
+                        API,
+                        INTERNAL + "heap..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        INTERNAL + "membership..",
+                        REPLICA + ".call..",
+                        REPLICA + ".status..",
+                        "org.slf4j.."),
+                rule(
+                        REPLICA + ".offline..",
+                        API,
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        INTERNAL + "membership..",
+                        REPLICA,
+                        "org.slf4j.."),
+                rule(
+                        REPLICA + ".runtime..",
+                        API,
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "consensus..",
+                        INTERNAL + "log..",
+                        INTERNAL + "net..",
+                        INTERNAL + "membership..",
+                        INTERNAL + "jgroups..",
+                        REPLICA,
+                        REPLICA + ".call..",
+                        REPLICA + ".status..",
+                        REPLICA + ".offline..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "node..",
+                        API,
+                        INTERNAL + "lifecycle..",
+                        "io.raftqueue.codec..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "replica..",
+                        INTERNAL + "remote..",
+                        INTERNAL + "net..",
+                        INTERNAL + "settings..",
+                        "javax.crypto..",
+                        "javax.net.ssl..",
+                        "org.slf4j.."),
+                rule(INTERNAL + "node.async..", API, INTERNAL + "text..", "org.slf4j.."),
+                rule(
+                        INTERNAL + "node.fetch..",
+                        API,
+                        "io.raftqueue.codec..",
+                        INTERNAL + "node.async..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "replica..",
+                        INTERNAL + "text..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "node.worker..",
+                        API,
+                        INTERNAL + "node.async..",
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "net..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "replica..",
+                        INTERNAL + "text..",
+                        "org.slf4j.."),
+                rule(
+                        INTERNAL + "remote..",
+                        API,
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "access..",
+                        INTERNAL + "httpclient..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "net..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "queue..",
+                        REPLICA,
+                        REPLICA + ".call..",
+                        "com.fasterxml.jackson..",
+                        "javax.net.ssl..",
+                        "org.slf4j.."),
+                rule("io.raftqueue.testing..", API, INTERNAL + "text..", INTERNAL + "node.."),
+                rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "queue.."),
+                rule(
+                        "io.raftqueue.jmx..",
+                        API,
+                        "io.raftqueue.codec..",
+                        INTERNAL + "text..",
+                        INTERNAL + "settings..",
+                        "org.slf4j.."),
+                rule(
+                        "io.raftqueue.http..",
+                        API,
+                        "io.raftqueue.codec..",
+                        HTTP + "..",
+                        INTERNAL + "access..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls.."),
+                rule(HTTP, API, INTERNAL + "spi..", INTERNAL + "text.."),
+                rule(
+                        HTTP + ".json..",
+                        API,
+                        HTTP,
+                        "io.raftqueue.codec..",
+                        INTERNAL + "settings..",
+                        INTERNAL + "text..",
+                        "com.fasterxml.jackson.."),
+                rule(HTTP + ".auth..", API, HTTP, INTERNAL + "access..", INTERNAL + "tls..", "io.undertow.."),
+                rule(
+                        HTTP + ".monitoring..",
+                        API,
+                        HTTP,
+                        HTTP + ".auth..",
+                        HTTP + ".json..",
+                        INTERNAL + "access..",
+                        INTERNAL + "text.."),
+                rule(
+                        HTTP + ".server..",
+                        API,
+                        HTTP,
+                        HTTP + ".auth..",
+                        HTTP + ".json..",
+                        INTERNAL + "heap..",
+                        INTERNAL + "text..",
+                        INTERNAL + "tls..",
+                        "io.undertow..",
+                        "org.xnio..",
+                        "org.slf4j.."),
+                rule(
+                        HTTP + ".routes..",
+                        API,
+                        HTTP + "..",
+                        "io.raftqueue.codec..",
+                        INTERNAL + "access..",
+                        INTERNAL + "remote..",
+                        INTERNAL + "settings..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        "com.fasterxml.jackson.."));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("dependencyRules")
+    void packageHasOnlyAllowedDependencies(String packageName, List<String> dependencies) {
+        String[] allowed = Stream.concat(
+                        Stream.of(
+                                packageName,
+                                "java..",
+                                "javax.management..",
+                                "org.jspecify..",
+                                "com.google.errorprone.annotations.."),
+                        dependencies.stream())
+                .toArray(String[]::new);
+        classes()
+                .that()
+                .resideInAPackage(packageName)
+                .should()
+                .onlyDependOnClassesThat()
+                .resideInAnyPackage(allowed)
+                .allowEmptyShould(true)
+                .check(CLASSES);
+    }
+
+    @Test
+    void onlyBuildersDependOnInternalPackages() {
+        noClasses()
+                .that()
+                .resideInAPackage(API)
+                .and(DescribedPredicate.not(simpleNameEndingWith("Builder")))
+                .and(DescribedPredicate.not(simpleNameEndingWith("NodeDirectory")))
+                .should()
+                .dependOnClassesThat(resideInAPackage("io.raftqueue..")
+                        .and(DescribedPredicate.not(resideInAPackage(API)))
+                        .and(DescribedPredicate.not(resideInAnyPackage("io.raftqueue.codec..", INTERNAL + "text.."))))
+                .check(CLASSES);
+    }
+
+    @Test
+    void internalPackagesHaveNoCycles() {
+        slices().matching(INTERNAL + "(**)").should().beFreeOfCycles().check(CLASSES);
+    }
+
+    @Test
+    void apiDependsOnNoThirdPartyLibrary() {
+        noClasses()
+                .that()
+                .resideInAPackage(API)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("org.jgroups..", "io.undertow..", "org.xnio..", "com.fasterxml.jackson..")
+                .check(CLASSES);
+    }
+
+    /** A peer message without a handler would be dropped silently. */
+    @Test
+    void everyPeerMessageIsHandled() {
+        Stream<String> handled = CLASSES.stream()
+                .filter(resideInAnyPackage(INTERNAL + "membership..", INTERNAL + "replica.."))
+                .flatMap(type -> type.getInstanceofChecks().stream())
+                .map(check -> check.getRawType().getName());
+        assertThat(handled)
+                .contains(Stream.of(PeerMessage.class.getPermittedSubclasses())
+                        .map(Class::getName)
+                        .toArray(String[]::new));
+    }
+
+    @Test
+    void replicaDoesNotDependOnNodeDirectory() {
+        noClasses()
+                .that()
+                .resideInAPackage(REPLICA + "..")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io\\.raftqueue\\.NodeDirectory(\\$.*)?")
+                .check(CLASSES);
+    }
+
+    @Test
+    void javaSerializationIsUsedNowhere() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(ObjectInputStream.class, ObjectOutputStream.class)
+                .check(CLASSES);
+    }
+
+    /** These methods start a JDK thread that never exits and pins the class loader of an undeployed application. */
+    @Test
+    void noTimerOfTheJdkIsUsed() {
+        noClasses()
+                .should()
+                .callMethodWhere(calls("orTimeout", "completeOnTimeout", "delayedExecutor"))
+                .check(CLASSES);
+    }
+
+    @Test
+    void deterministicPackagesUseNoClockRandomnessThreadsOrFiles() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(DETERMINISTIC)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java\\.time\\.(Clock|InstantSource)"
+                        + "|java\\.util\\.(Random|SplittableRandom|Timer|TimerTask|Date|Calendar)"
+                        + "|java\\.security\\.SecureRandom"
+                        + "|java\\.util\\.concurrent\\.(.*Executor.*|.*Thread.*|ForkJoin.*|CompletableFuture|locks\\..*)"
+                        + "|java\\.lang\\.(Thread|ProcessHandle)|java\\.nio\\.(file|channels)\\..*"
+                        + "|java\\.io\\.(File|RandomAccessFile).*|java\\.net\\..*")
+                .orShould()
+                .callMethodWhere(calls("currentTimeMillis", "nanoTime", "randomUUID", "now", "identityHashCode"))
+                .orShould()
+                .callMethod(Math.class, "random")
+                .check(CLASSES);
+    }
+
+    @Test
+    void deterministicPackagesIterateInStableOrder() {
+        // The iteration order of Set.of, Map.of and their copies differs between JVM runs; empty ones are harmless.
+        noClasses()
+                .that()
+                .resideInAnyPackage(DETERMINISTIC)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("java\\.util\\.(HashMap|HashSet|IdentityHashMap|WeakHashMap)"
+                        + "|java\\.util\\.concurrent\\.ConcurrentHashMap")
+                .orShould()
+                .callMethodWhere(calls("of", "ofEntries", "copyOf", "toSet", "toMap", "toUnmodifiableSet", "groupingBy")
+                        .and(onUnorderedTypes())
+                        .and(withArguments()))
+                .check(CLASSES);
+    }
+
+    private static DescribedPredicate<JavaCall<? extends CodeUnitCallTarget>> calls(String... names) {
+        Set<String> wanted = Set.of(names);
+        return DescribedPredicate.describe(
+                "calls " + wanted, call -> wanted.contains(call.getTarget().getName()));
+    }
+
+    private static DescribedPredicate<JavaCall<? extends CodeUnitCallTarget>> onUnorderedTypes() {
+        Set<String> owners = Set.of("java.util.Set", "java.util.Map", "java.util.stream.Collectors");
+        return DescribedPredicate.describe(
+                "of an unordered type",
+                call -> owners.contains(call.getTargetOwner().getName()));
+    }
+
+    private static DescribedPredicate<JavaCall<? extends CodeUnitCallTarget>> withArguments() {
+        return DescribedPredicate.describe(
+                "with arguments",
+                call -> !call.getTarget().getRawParameterTypes().isEmpty());
+    }
+
+    private static Arguments rule(String packageName, String... dependencies) {
+        return Arguments.of(packageName, List.of(dependencies));
+    }
+}

@@ -1,0 +1,64 @@
+package io.raftqueue.benchmark;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.ToDoubleFunction;
+
+/** Measurements interleaved with those of a baseline, so that machine load affects both equally. */
+public final class InterleavedComparison {
+    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(Integer.getInteger("benchmark.warm", 60));
+    private static final int ROUNDS = Integer.getInteger("benchmark.rounds", 5);
+
+    /** Takes each measurement once. */
+    public interface Round {
+        void run(InterleavedComparison comparison) throws Exception;
+    }
+
+    private record Pair(double measured, double baseline) {
+        double ratio() {
+            return measured / baseline;
+        }
+    }
+
+    private final Map<String, List<Pair>> samples = new LinkedHashMap<>();
+
+    private InterleavedComparison() {}
+
+    /** Runs warm-up rounds and discards their results. */
+    public static void warmUp(Round round) throws Exception {
+        for (long startNanos = System.nanoTime(); System.nanoTime() - startNanos < WARM_UP_NANOS; ) {
+            round.run(new InterleavedComparison());
+        }
+    }
+
+    /** Runs one warm-up round, then the measured rounds, and prints the medians. */
+    public static void compareWith(String baseline, Round round) throws Exception {
+        round.run(new InterleavedComparison());
+        var comparison = new InterleavedComparison();
+        for (int i = 0; i < ROUNDS; i++) {
+            round.run(comparison);
+        }
+        comparison.samples.forEach((label, pairs) -> System.out.printf(
+                Locale.ROOT,
+                "%-32s %,8.0f; %s %,8.0f: %.2f x (%.2f to %.2f)%n",
+                label,
+                median(pairs, Pair::measured),
+                baseline,
+                median(pairs, Pair::baseline),
+                median(pairs, Pair::ratio),
+                pairs.stream().mapToDouble(Pair::ratio).min().orElseThrow(),
+                pairs.stream().mapToDouble(Pair::ratio).max().orElseThrow()));
+    }
+
+    public void addSample(String label, double measured, double baseline) {
+        samples.computeIfAbsent(label, name -> new ArrayList<>()).add(new Pair(measured, baseline));
+    }
+
+    public static <T> double median(List<T> all, ToDoubleFunction<T> metric) {
+        return all.stream().mapToDouble(metric).sorted().toArray()[all.size() / 2];
+    }
+}

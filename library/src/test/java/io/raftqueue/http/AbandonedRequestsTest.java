@@ -1,0 +1,156 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.http.server.Limits;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Work is abandoned or undone when a client has disconnected or its request has timed out. */
+@Timeout(180)
+class AbandonedRequestsTest {
+    private final InMemoryNode node = new InMemoryNode();
+    private HttpAdapter http;
+
+    /** Overridden for TLS. */
+    HttpAdapterBuilder serve(RaftNode served) {
+        return HttpAdapter.builder(served).address("localhost:0");
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        http = serve(node).start();
+        assertThat(request("POST /queues/default/messages:batch", "[1,2,3]").status())
+                .isEqualTo(201);
+    }
+
+    @AfterEach
+    void stop() {
+        await().until(() -> http.inFlightCount() == 0);
+        http.close();
+    }
+
+    private RawHttp.RawResponse request(String line, String body) throws IOException {
+        return RawHttp.once(http.address(), line, body);
+    }
+
+    private RawHttp begin(String line) throws IOException {
+        var client = new RawHttp(http.address());
+        client.write(line + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        return client;
+    }
+
+    @Test
+    void disconnectBeforeResponseRemovesNothing() throws IOException {
+        CompletableFuture<Void> taking = node.holdTakes();
+        try (RawHttp disconnecting = begin("POST /queues/default/receive?max=3")) {
+            await().until(() -> taking.getNumberOfDependents() == 1);
+            assertThat(disconnecting.socket.isConnected()).isTrue();
+        }
+        await("the disconnect is detected").until(() -> node.closedHandles() == 1);
+        taking.complete(null);
+        await().until(() -> http.inFlightCount() == 0);
+
+        assertThat(request("GET /queues/default/messages", null).text())
+                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+    }
+
+    /** No watcher is running yet, so the disconnect must be detected when the response is ready. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void disconnectJustBeforeResponseRemovesNothing(boolean killed) throws IOException {
+        CompletableFuture<Void> taking = node.holdTakes();
+        try (RawHttp disconnecting = begin("POST /queues/default/receive?max=3")) {
+            await().pollInterval(Duration.ofMillis(1)).until(() -> taking.getNumberOfDependents() == 1);
+            (killed ? disconnecting.raw : disconnecting.socket).close();
+        }
+        taking.complete(null);
+        await().until(() -> http.inFlightCount() == 0);
+
+        assertThat(request("GET /queues/default/messages", null).text())
+                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+    }
+
+    /** The client may still be reading, and the response must hold even if the node is killed right afterwards. */
+    @Test
+    void halfClosedClientIsRejectedOnlyAfterMessagesAreReturned() throws IOException {
+        CompletableFuture<Void> taking = node.holdTakes();
+        CompletableFuture<Void> returning = node.holdReturns();
+        try (RawHttp halfClosed = begin("POST /queues/default/receive?max=3&wait=60s")) {
+            await().until(() -> taking.getNumberOfDependents() == 1);
+            halfClosed.socket.shutdownOutput();
+            await().until(() -> node.closedHandles() == 1 || http.inFlightCount() == 0);
+            taking.complete(null);
+            await().until(() -> returning.getNumberOfDependents() == 1 || http.inFlightCount() == 0);
+            assertThat(http.inFlightCount()).isEqualTo(1);
+            returning.complete(null);
+            RawHttp.RawResponse response = halfClosed.read();
+            assertThat(response.status()).isEqualTo(408);
+            assertThat(response.text()).contains("urn:raftqueue:not-applied:hung-up", "nothing was removed");
+        }
+        assertThat(request("GET /queues/default/messages", null).text())
+                .contains("\"payload\":1", "\"payload\":2", "\"payload\":3");
+    }
+
+    @Test
+    void responseTimeoutReturnsMessages() throws IOException {
+        var larger = new byte[12 << 20]; // larger than the socket buffers
+        node.queue("large", PayloadCodec.raw())
+                .sendAsync(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
+        try (var shortTimeout = serve(node)
+                        .tuned(l -> new Limits(
+                                l.bodyBytes(),
+                                l.bodyMemory(),
+                                l.requests(),
+                                l.connections(),
+                                l.bodyTimeout(),
+                                Duration.ofMillis(300)))
+                        .start();
+                var slow = new RawHttp(shortTimeout.address())) {
+            slow.write("POST /queues/large/receive HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+            await().until(() -> node.queueStats("large").depth() == 0);
+            await().until(() -> node.queueStats("large").depth() == 1);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void timedOutPurgeNeverStarts() throws IOException {
+        List<RawHttp> clients = new ArrayList<>();
+        try {
+            synchronized (node) { // holding the lock blocks all calls
+                for (int i = 0; i < 4; i++) {
+                    clients.add(begin("GET /queues/default/messages"));
+                }
+                await().until(() -> http.inFlightCount() == 4);
+                RawHttp late = begin("DELETE /queues/default/messages?timeout=100ms");
+                clients.add(late);
+                assertThat(late.read().status()).isEqualTo(504);
+            }
+            for (RawHttp client : clients.subList(0, 4)) {
+                assertThat(client.read().status()).isEqualTo(200);
+            }
+            assertThat(request("GET /queues/default/messages", null).text()).contains("\"payload\":1");
+        } finally {
+            for (RawHttp client : clients) {
+                client.close();
+            }
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.RaftNode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * JSON that common parsers reject is delivered as {@code payloadBase64}, so that one such message does not make the
+ * other messages and receipts of the response unreadable. Uses a real node.
+ */
+class JsonSanitizationTest {
+    private static final List<String> UNPORTABLE = List.of(
+            "{\"\\ud83d \\ude00\":1}",
+            "[".repeat(1_001) + "]".repeat(1_001),
+            "{\"a\":".repeat(62) + "1" + "}".repeat(62),
+            "1".repeat(5_000),
+            "{\"rate\":0." + "3".repeat(1_000) + "}",
+            "1".repeat(310),
+            "1E400",
+            "[-1e+309]");
+
+    private static final List<String> PORTABLE = List.of(
+            "{\"note\":\"Thanks \\ud83d\\ude00 \\\\ud83d \\\" 😀\"}",
+            "[".repeat(61) + "]".repeat(61),
+            "[[],[[]],{}]",
+            "1".repeat(309),
+            "[1e308,-1E-999,0.1,12345678901234567890,\"1E400\"]");
+
+    /** JSON with an unpaired surrogate, mapped to its sanitized form. */
+    private static final Map<String, String> UNPAIRED_SURROGATES = Map.of(
+            "{\"note\":\"Thanks \\ud83d\"}", "{\"note\":\"Thanks \\ufffd\"}",
+            "{\"note\":\"\\ude00 Thanks\"}", "{\"note\":\"\\ufffd Thanks\"}",
+            "{\"note\":\"\\ud83d\\ud83d\\ude00\"}", "{\"note\":\"\\ufffd\\ud83d\\ude00\"}",
+            "{\"note\":\"\\ud83d\\ude00\\ude00\"}", "{\"note\":\"\\ud83d\\ude00\\ufffd\"}");
+
+    private final RaftNode node = RaftNode.temporary();
+    private final HttpAdapter http =
+            HttpAdapter.builder(node).address("localhost:0").start();
+
+    @AfterEach
+    void close() {
+        http.close();
+        node.close();
+    }
+
+    private RawHttp.RawResponse request(String line, String body) throws IOException {
+        return RawHttp.once(http.address(), line, body);
+    }
+
+    private static JsonNode messages(RawHttp.RawResponse response) throws IOException {
+        return new ObjectMapper().readTree(response.body()).path("messages");
+    }
+
+    /** Programs that read payload keep working, and payloadBase64 has the exact bytes. */
+    @Test
+    void unpairedSurrogateIsReplacedInPayload() throws IOException {
+        for (Map.Entry<String, String> example : UNPAIRED_SURROGATES.entrySet()) {
+            request("POST /queues/default/messages", example.getKey());
+            request("POST /queues/default/messages", example.getKey());
+            RawHttp.RawResponse received = request("POST /queues/default/receive", "");
+            assertThat(received.text()).contains("\"payload\":" + example.getValue() + ",\"payloadBase64\"");
+            assertThat(messages(received).path(0).path("payloadBase64").binaryValue())
+                    .isEqualTo(example.getKey().getBytes(StandardCharsets.UTF_8));
+            assertThat(request("GET /recieve", null).text()).isEqualTo("{\"Data\":" + example.getValue() + "}\n");
+        }
+    }
+
+    @Test
+    void unportableJsonLeavesOtherMessagesReadable() throws IOException {
+        var sent = new ArrayList<>(UNPORTABLE);
+        sent.addAll(PORTABLE);
+        for (String json : sent) {
+            byte[] body = json.getBytes(StandardCharsets.UTF_8);
+            List<String> type = List.of("Content-Type: application/json");
+            assertThat(RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", type, body)
+                            .status())
+                    .isEqualTo(201);
+        }
+        RawHttp.RawResponse browsed = request("GET /queues/default/messages?limit=100", null);
+        RawHttp.RawResponse leased = request("POST /queues/default/lease?max=100", "");
+        for (RawHttp.RawResponse response : List.of(browsed, leased)) {
+            JsonNode messages = messages(response);
+            assertThat(messages).hasSize(sent.size());
+            for (int i = 0; i < sent.size(); i++) {
+                JsonNode message = messages.get(i);
+                String json = sent.get(i);
+                if (i < UNPORTABLE.size()) {
+                    assertThat(message.has("payload")).as(json).isFalse();
+                    assertThat(message.path("payloadBase64").binaryValue())
+                            .isEqualTo(json.getBytes(StandardCharsets.UTF_8));
+                } else {
+                    assertThat(response.text()).contains("\"payload\":" + json);
+                }
+            }
+        }
+        for (JsonNode message : messages(leased)) {
+            String receipt = message.path("receipt").asText();
+            assertThat(request("POST /queues/default/deliveries/" + receipt + "/release", "")
+                            .status())
+                    .isEqualTo(204);
+        }
+        for (int i = 0; i < sent.size(); i++) {
+            assertThat(request("GET /recieve", null).text())
+                    .startsWith(
+                            i < UNPORTABLE.size()
+                                    ? "{\"Data\":{\"contentType\":\"application/json\",\"payloadB"
+                                    : "{\"Data\":" + sent.get(i) + "}");
+        }
+    }
+}

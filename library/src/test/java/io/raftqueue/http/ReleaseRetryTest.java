@@ -1,0 +1,70 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Settlement;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.codec.PayloadCodec;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Leased messages whose response was not delivered are released, even if the first attempts fail. Uses a real node,
+ * with injected failures for the first releases.
+ */
+class ReleaseRetryTest {
+    private final Queue<RuntimeException> failures = new ArrayDeque<>(
+            List.of(new StorageFullException("the disk is full"), new OutcomeUnknownException("the answer is lost")));
+
+    private final RaftNode node = RaftNode.temporary();
+    private final HttpAdapter http = HttpAdapter.builder(failing(RaftNode.class, node))
+            .address("localhost:0")
+            .start();
+
+    @AfterEach
+    void close() {
+        http.close();
+        node.close();
+    }
+
+    private <V> V failing(Class<V> type, V real) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("settleAsync")
+                            && Arrays.asList(arguments).contains(Settlement.release())
+                            && !failures.isEmpty()) {
+                        return CompletableFuture.failedFuture(failures.remove());
+                    }
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        return result instanceof RaftQueue<?> queue ? failing(RaftQueue.class, queue) : result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
+    }
+
+    @Test
+    void failedReleasesAreRetried() throws IOException {
+        node.queue("q", PayloadCodec.string()).sendAll(Collections.nCopies(4, "x".repeat(900_000)));
+        try (var client = new RawHttp(http.address())) {
+            client.write("POST /queues/q/lease?max=4&lease=12h HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+            await().until(() -> node.queueStats("q").leased() == 4);
+        }
+        await().until(() -> node.queueStats("q").depth() == 4);
+        assertThat(failures).isEmpty();
+    }
+}

@@ -1,0 +1,106 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Messages whose response was not delivered completely return to their original positions. Uses a real node. */
+@Timeout(180)
+class UndeliveredResponsesTest {
+    private final RaftNode node = RaftNode.temporary();
+    private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
+    private final HttpAdapter http = serve(node).start();
+
+    /** Overridden for TLS. */
+    HttpAdapterBuilder serve(RaftNode served) {
+        return HttpAdapter.builder(served).address("localhost:0");
+    }
+
+    @AfterEach
+    void close() {
+        http.close();
+        node.close();
+    }
+
+    private RawHttp receive(String parameters) throws IOException {
+        var client = new RawHttp(http.address());
+        client.write("POST /queues/q/receive?" + parameters + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        return client;
+    }
+
+    private List<String> send(int messages) {
+        List<String> all = IntStream.range(0, messages).mapToObj(i -> "m" + i).toList();
+        queue.sendAll(all);
+        return all;
+    }
+
+    private List<String> drained() {
+        var rest = new ArrayList<String>();
+        queue.asBlockingQueue().drainTo(rest);
+        return rest;
+    }
+
+    @Test
+    void disconnectsBeforeResponseLoseNoMessage() throws IOException {
+        List<String> sent = send(2_000);
+        for (int i = 0; i < 60; i++) {
+            receive("max=100").close();
+        }
+        await().until(() -> http.inFlightCount() == 0);
+        await().until(() -> queue.size() == sent.size());
+        assertThat(drained()).isEqualTo(sent);
+    }
+
+    @Test
+    void halfClosedClientGetsItsResponse() throws IOException {
+        send(4);
+        try (RawHttp first = receive("max=1")) {
+            first.read(); // warm-up: a cold JVM is so slow that a client that half-closes would be rejected instead
+        }
+        try (RawHttp halfClosed = receive("max=2")) {
+            halfClosed.socket.shutdownOutput();
+            assertThat(halfClosed.read().text()).contains("\"m1\"", "\"m2\"");
+        }
+        assertThat(drained()).containsExactly("m3");
+    }
+
+    @Test
+    void halfCloseDuringLongPollReportsNothingRemoved() throws IOException {
+        send(1);
+        assertThat(queue.poll()).isEqualTo("m0");
+        try (RawHttp halfClosed = receive("wait=60s")) {
+            await().until(() -> http.inFlightCount() == 1);
+            halfClosed.socket.shutdownOutput();
+            var response = halfClosed.read();
+            assertThat(response.status()).isEqualTo(408);
+            assertThat(response.text()).contains("urn:raftqueue:not-applied:hung-up", "nothing was removed");
+        }
+    }
+
+    @Test
+    void responseSizeIsBounded() throws IOException {
+        var large = new ArrayList<String>();
+        for (int i = 0; i < 12; i++) {
+            large.add(i + "x".repeat(900_000));
+        }
+        queue.sendAll(large);
+        try (RawHttp client = receive("max=100")) {
+            assertThat(client.read().body().length).isBetween(900_000, 6_000_000);
+        }
+        assertThat(queue.size()).isBetween(6L, 11L);
+        assertThat(RawHttp.once(http.address(), "GET /queues/q/messages?limit=100", null)
+                        .body()
+                        .length)
+                .isBetween(900_000, 6_000_000);
+    }
+}

@@ -1,0 +1,362 @@
+package io.raftqueue.http;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.assertions.LocatorAssertions;
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The web UI in a real browser, on a cluster of three. */
+@Tag("browser")
+@Timeout(120)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class WebUiTest {
+    @TempDir
+    static Path directory;
+
+    private static final List<RaftNode> NODES = new ArrayList<>();
+    private static final List<HttpAdapter> HTTPS = new ArrayList<>();
+    private static Chromium chromium;
+    private static String url;
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        chromium = new Chromium();
+        List<Integer> ports = FreePorts.of(6);
+        String[] members = IntStream.range(0, 3)
+                .mapToObj(i -> "node0" + (i + 1) + "=localhost:" + ports.get(i))
+                .toArray(String[]::new);
+        for (int i = 0; i < 3; i++) {
+            String id = "node0" + (i + 1);
+            String http = "localhost:" + ports.get(3 + i);
+            RaftNode node = RaftNode.builder()
+                    .id(id)
+                    .directory(directory.resolve(id))
+                    .members(members)
+                    .raftAddress("localhost:" + ports.get(i))
+                    .httpAddress(http)
+                    .start();
+            NODES.add(node);
+            HTTPS.add(HttpAdapter.builder(node).address(http).start());
+        }
+        for (RaftNode node : NODES) {
+            node.awaitReady(Duration.ofSeconds(60));
+        }
+        url = "http://" + HTTPS.get(0).address() + "/";
+    }
+
+    @AfterAll
+    static void stop() {
+        HTTPS.forEach(HttpAdapter::close);
+        NODES.forEach(RaftNode::close);
+        HTTPS.clear(); // a failed test is rerun in the same JVM
+        NODES.clear();
+        if (chromium != null) {
+            chromium.close();
+        }
+    }
+
+    @AfterEach
+    void assertNoErrorsOrExternalRequests() {
+        chromium.closePages();
+        assertThat(chromium.errors).isEmpty();
+        assertThat(chromium.requests).allMatch(request -> request.startsWith("http://localhost:"));
+    }
+
+    private static RaftQueue<String> queue(String name) {
+        return NODES.get(0).queue(name, PayloadCodec.string());
+    }
+
+    private static Page open(String path) {
+        return chromium.open(url + path, 1280, ColorScheme.LIGHT);
+    }
+
+    private static Locator button(Page page, String name) {
+        return page.getByRole(
+                AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name).setExact(true));
+    }
+
+    private static void deadLetter(RaftQueue<String> queue, String error) {
+        Objects.requireNonNull(queue.leaseAsync(Duration.ofSeconds(10)).join()).reject(error);
+    }
+
+    /** Runs first, on the empty cluster. Its screenshot is the one in the README: copy it to server-launcher/docs. */
+    @Test
+    @Order(1)
+    void overviewShowsMembersAndQueues() {
+        Map<String, Integer> backlog = Map.of("emails", 1_240, "invoices", 37, "thumbnails", 310);
+        backlog.forEach((name, size) -> queue(name).sendAll(Collections.nCopies(size, "message")));
+        Page page = chromium.open(url, 1100, ColorScheme.LIGHT);
+        page.setViewportSize(1100, 650);
+        try (Worker emails =
+                        queue("emails").subscribe(1, delivery -> queue("emails").send(delivery.payload()));
+                Worker thumbnails = queue("thumbnails")
+                        .subscribe(1, delivery -> queue("thumbnails").send(delivery.payload()))) {
+            for (int refresh = 0; refresh < 4; refresh++) { // rates need a few samples
+                page.waitForResponse(response -> response.url().contains("overview"), () -> {});
+            }
+            assertThat(page.locator("table.queues tbody th"))
+                    .hasText(new String[] {"emails", "invoices", "thumbnails"});
+            assertThat(page.locator(".members")).containsText("node03");
+            assertThat(page.locator("table.queues tbody th").last())
+                    .isInViewport(new LocatorAssertions.IsInViewportOptions().setRatio(1));
+            assertThat(page.locator(".chart figcaption, .members td")
+                            .evaluateAll(
+                                    "all => all.filter(e => e.scrollWidth > e.clientWidth).map(e => e.textContent)"))
+                    .as("overflowing legends and truncated cells")
+                    .isEqualTo(List.of());
+            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("target/web-ui.png")));
+        }
+        backlog.keySet().forEach(name -> NODES.get(0).deleteQueue(name).join());
+    }
+
+    @Test
+    void htmlInMessagesIsEscaped() {
+        String evil = "<img src=x onerror=\"document.title='owned'\"><script>document.title='owned'</script>";
+        queue("html").send(evil);
+        deadLetter(queue("html"), evil);
+        queue("html").send(evil);
+        Page page = open("#/queues/html");
+        page.locator("summary").first().click();
+        assertThat(page.locator(".detail pre")).hasText(evil);
+        page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName("Dead"))
+                .click();
+        page.locator("summary").first().click();
+        assertThat(page.locator(".detail .error-text")).hasText(evil);
+        assertThat(page.locator("img")).hasCount(0);
+        assertThat(page).hasTitle("html · RaftQueue");
+    }
+
+    @Test
+    void messagesAreShownAsTheyWereSent() {
+        NODES.get(0).queue("forms", PayloadCodec.json(Object.class));
+        Page page = open("#/queues/forms");
+        assertThat(page.locator(".none").first()).containsText("There is no queue forms");
+        send(page, "{\"id\":12345678901234567890,\"price\":1.0,\"all\":[]}");
+        page.locator("summary").first().click();
+        assertThat(page.locator(".detail pre"))
+                .hasText("{\n  \"id\": 12345678901234567890,\n  \"price\": 1.0,\n  \"all\": []\n}");
+    }
+
+    private static void send(Page page, String text) {
+        button(page, "Send a message").click();
+        page.locator("dialog textarea").fill(text);
+        button(page, "Send").click();
+        assertThat(page.locator("#toast")).containsText("Sent: ");
+    }
+
+    @Test
+    void deadLettersAreRequeuedAndPurgedAfterConfirmation() {
+        RaftQueue<String> orders = queue("orders");
+        for (int i = 0; i < 3; i++) {
+            orders.send("order " + i);
+            deadLetter(orders, "no such customer");
+        }
+        Page page = open("");
+        page.locator(".issues")
+                .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("orders"))
+                .click();
+        assertThat(page.locator("summary")).hasCount(3);
+        assertThat(page.locator("summary").first()).containsText("no such customer");
+        page.locator("summary").first().click();
+        button(page, "Requeue").click();
+        assertThat(page.locator("summary")).hasCount(2);
+        assertThat(NODES.get(0).queueStats("orders").depth()).isEqualTo(1);
+
+        button(page, "Purge…").click();
+        assertThat(page.locator("dialog h2")).hasText("Purge 2 dead letters of orders?");
+        assertThat(button(page, "Cancel")).isFocused();
+        page.keyboard().press("Escape");
+        assertThat(page.locator("dialog")).hasCount(0);
+        assertThat(orders.deadLetters().size()).isEqualTo(2);
+        button(page, "Purge…").click();
+        button(page, "Purge 2 dead letters").click();
+        assertThat(page.locator("#toast")).hasText("Purged 2 messages.");
+        assertThat(orders.deadLetters().size()).isZero();
+    }
+
+    @Test
+    void settingsAreChanged() {
+        queue("mails").send("a");
+        Page page = open("#/queues/mails/settings");
+        page.getByLabel("maxMessages").fill("many");
+        button(page, "Save").click();
+        assertThat(page.locator(".settings [role=alert]")).containsText("maxMessages");
+        page.getByLabel("maxMessages").fill("1");
+        button(page, "Save").click();
+        assertThat(page.locator("#toast")).hasText("Changed maxMessages.");
+        assertThat(page.locator(".issues")).containsText("mails is full: sends are rejected");
+        assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
+    }
+
+    /** Simulates a slow link or a very busy node. */
+    @Test
+    void slowResponsesAreShown() {
+        Page page = open("#/?filter=far");
+        assertThat(page.locator(".live")).hasText("live");
+        Chromium.delay(page, Duration.ofSeconds(3));
+        assertThat(page.locator(".issues")).containsText("node01 has not responded since");
+
+        queue("far").send("a");
+
+        assertThat(page.locator("table.queues tbody th")).hasText("far");
+        assertThat(page.locator(".live")).hasText("live");
+    }
+
+    /** Navigates from the filter to a message body without a mouse. */
+    @Test
+    void supportsKeyboardNavigation() {
+        queue("by-keyboard").send("typed");
+        Page page = open("");
+        assertThat(page.locator("table.queues")).isVisible();
+        page.keyboard().press("/");
+        page.keyboard().type("by-key");
+        assertThat(page.locator("table.queues tbody th")).hasCount(1);
+        for (int i = 0; i < 20 && !isFocused(page, "tbody a"); i++) {
+            page.keyboard().press("Tab");
+        }
+        page.keyboard().press("Enter");
+        assertThat(page.locator("summary")).hasCount(1);
+        for (int i = 0; i < 30 && !isFocused(page, "summary"); i++) {
+            page.keyboard().press("Tab");
+        }
+        page.keyboard().press("Enter");
+        assertThat(page.locator(".detail pre")).hasText("typed");
+    }
+
+    private static boolean isFocused(Page page, String selector) {
+        return (Boolean) page.evaluate("selector => document.activeElement.matches(selector)", selector);
+    }
+
+    /**
+     * Only visible rows are rendered, and the last row is reachable. Runs late, because it nearly reaches the limit of
+     * 1,000 queues.
+     */
+    @Test
+    @Order(Integer.MAX_VALUE - 1)
+    void largeQueueListIsVirtualized() {
+        IntStream.range(0, 980)
+                .mapToObj(i -> queue("many-%03d".formatted(i)).sendAsync("a"))
+                .toList()
+                .forEach(CompletableFuture::join);
+        Page page = open("#/?filter=many");
+        assertThat(page.locator(".heading .number")).containsText("980 of");
+        Locator rows = page.locator("table.queues tbody th");
+        assertThat(rows.count()).isLessThan(80);
+        page.evaluate("scrollTo(0, document.body.scrollHeight)");
+        assertThat(rows.last()).hasText("many-979");
+        assertThat(rows.last()).isInViewport();
+        assertThat(rows.count()).isLessThan(80);
+    }
+
+    @Test
+    void hasNoSeriousAccessibilityViolations() {
+        queue("seen").send("a");
+        deadLetter(queue("seen"), "it failed");
+        queue("seen").send("{}");
+        for (ColorScheme colors : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
+            for (String path : List.of("", colors == ColorScheme.LIGHT ? "#/queues/seen/settings" : "#/queues/seen")) {
+                Page page = chromium.openWithoutCsp(url + path, colors == ColorScheme.LIGHT ? 1280 : 390, colors);
+                assertThat(page.locator(".view")).isVisible();
+                assertThat(page.locator("table.queues tbody a, summary, .settings")
+                                .first())
+                        .isVisible();
+                assertThat(Chromium.accessibilityViolations(page))
+                        .as(path + " " + colors)
+                        .isEmpty();
+                assertThat(page.evaluate("document.documentElement.scrollWidth <= innerWidth"))
+                        .as("the page does not scroll horizontally")
+                        .isEqualTo(true);
+                page.close();
+            }
+        }
+    }
+
+    /** Actions that the token does not allow are hidden. */
+    @Test
+    void promptsForTokenAndHonorsItsRoles() throws IOException {
+        queue("guarded").send("a");
+        Path file = Files.createFile(directory.resolve("access.txt"));
+        String token = AccessFile.addToken(file, "support", List.of("browse", "guarded"));
+        try (HttpAdapter guarded = HttpAdapter.builder(NODES.get(0))
+                .address("localhost:0")
+                .access(file)
+                .start()) {
+            Page page = chromium.open("http://" + guarded.address() + "/", 1280, ColorScheme.LIGHT);
+            page.getByLabel("Token").fill("rq_wrong");
+            button(page, "Sign in").click();
+            assertThat(page.locator("[role=alert]")).containsText("this token is not in the access file");
+            page.getByLabel("Token").fill("rq_\u2026");
+            button(page, "Sign in").click();
+            assertThat(page.locator(".issues")).hasCount(0); // such as "the node is not responding"
+            page.getByLabel("Token").fill(token);
+            button(page, "Sign in").click();
+            assertThat(page.locator("table.queues tbody th")).hasText("guarded");
+            assertThat(button(page, "New queue")).isHidden();
+            page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName("guarded"))
+                    .click();
+            assertThat(page.locator("summary")).hasCount(1);
+            assertThat(button(page, "Purge…")).hasCount(0);
+            assertThat(button(page, "Send a message")).isHidden();
+
+            String shop = AccessFile.addToken(file, "shop", List.of("send"));
+            Files.writeString(file, Files.readString(file).replace("support", "# support"));
+            assertThat(page.locator("[role=alert]")).containsText("this token is not in the access file");
+            page.getByLabel("Token").fill(shop);
+            button(page, "Sign in").click();
+            assertThat(page.locator(".issues")).containsText("this needs role browse");
+            assertThat(page.locator(".content")).isHidden();
+        }
+    }
+
+    /** Runs last, because it stops two of the nodes. */
+    @Test
+    @Order(Integer.MAX_VALUE)
+    void nodeFailureIsReported() {
+        Page page = open("");
+        var shortTimeout = new LocatorAssertions.ContainsTextOptions().setTimeout(3_000);
+        assertThat(page.locator(".members")).containsText("node03");
+        HTTPS.get(2).close();
+        NODES.get(2).close();
+        assertThat(page.locator(".issues"))
+                .containsText("node03 is unreachable: one more failure stops the queue", shortTimeout);
+
+        HTTPS.get(0).close();
+        assertThat(page.locator(".issues")).containsText("node01 has not responded since", shortTimeout);
+        page.locator(".issues")
+                .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("node02"))
+                .click();
+        assertThat(page.locator("#top")).containsText("node02");
+        assertThat(page.locator(".members")).containsText("node01");
+    }
+}

@@ -1,0 +1,84 @@
+package io.raftqueue.internal.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.consensus.RaftMessage.AppendResponse;
+import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
+import io.raftqueue.internal.consensus.RaftMessage.HeartbeatResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** A follower's responses when several requests arrive in one batch. */
+class FollowerResponsesTest {
+    private static final UUID CLUSTER = new UUID(0xC1, 1);
+    private static final UUID LEADER = new UUID(0xA, 1);
+    private static final UUID SELF = new UUID(0xA, 2);
+
+    private final List<RaftMessage> responses = new ArrayList<>();
+    /** Whether another process fills the disk between the space check and the append. */
+    private boolean diskFills;
+
+    private final SimulatedStorage storage = new SimulatedStorage() {
+        @Override
+        public boolean tryAppend(List<Entry> entries) {
+            return !diskFills && super.tryAppend(entries);
+        }
+    };
+    private final Consensus follower = new Consensus(
+            ConsensusOptions.defaults(),
+            SELF,
+            storage,
+            (envelope, member) -> responses.add(envelope.message()),
+            new NoOpConsensusListener(),
+            new SplittableRandom(1));
+
+    private void receive(RaftMessage message) {
+        follower.receive(new Envelope(CLUSTER, LEADER, SELF, message), 1);
+    }
+
+    /** A new leader sends both. If only one got a response, its first entry would wait for the next heartbeat. */
+    @Test
+    void probeAndHeartbeatInOneBatchBothGetResponses() {
+        follower.start(null, 1);
+        receive(new AppendRequest(1, 0, 0, 0, 0, List.of()));
+        receive(new Heartbeat(1, 1, 0, 0));
+        follower.flush(1);
+        assertThat(responses)
+                .hasAtLeastOneElementOfType(HeartbeatResponse.class)
+                .hasAtLeastOneElementOfType(AppendResponse.class);
+    }
+
+    @Test
+    void heartbeatGetsOneResponse() {
+        follower.start(null, 1);
+        receive(new Heartbeat(1, 1, 0, 0));
+        follower.flush(1);
+        follower.flush(1);
+        assertThat(responses).singleElement().isInstanceOf(HeartbeatResponse.class);
+    }
+
+    @Test
+    void appendGetsNoResponseWhileTheDiskIsFull() {
+        AppendRequest request = new AppendRequest(1, 0, 0, 1, 0, List.of(new Entry(1, 1, false, 0, new byte[8])));
+        follower.start(null, 1);
+        diskFills = true;
+        receive(request);
+        follower.flush(1);
+        assertThat(responses).isEmpty();
+        assertThat(follower.isDiskFull()).isTrue();
+        assertThat(follower.commitIndex()).isZero();
+
+        diskFills = false;
+        receive(request);
+        storage.sync();
+        follower.durableAdvanced(1);
+        follower.flush(1);
+        assertThat(responses).contains(new AppendResponse(1, 1, 1));
+        assertThat(follower.isDiskFull()).isFalse();
+        assertThat(follower.commitIndex()).isEqualTo(1);
+    }
+}

@@ -1,0 +1,216 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.NodeListener;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** Tests callers and their messages when a handle or the node is closed, or the node fails. */
+class CallersOnCloseTest extends SingleNodeTestBase {
+    @Test
+    void closeCompletesInFlightTakes() throws Exception {
+        queue.send("just in time");
+        replica.hold();
+        CompletableFuture<String> covered = longPoll();
+        CompletableFuture<String> uncovered = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
+        replica.release();
+        fixture.close();
+        assertThat(covered.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
+        assertThatThrownBy(uncovered::join).hasCauseInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void closingAHandleFailsOnlyItsOwnWaiters() {
+        RaftQueue<String> other = fixture.queue();
+        CompletableFuture<String> closedWaiter = longPoll();
+        CompletableFuture<String> otherWaiter = other.pollAsync(Duration.ofHours(1));
+        queue.close();
+        assertThatThrownBy(closedWaiter::join).hasCauseInstanceOf(ClosedException.class);
+        assertThatThrownBy(() -> queue.send("a")).isInstanceOf(ClosedException.class);
+        other.send("b");
+        assertThat(otherWaiter.join()).isEqualTo("b");
+    }
+
+    @Test
+    void closingAHandleLetsItsWaiterHaveTheMessageThatIsBeingRemoved() throws Exception {
+        queue.send("just in time");
+        replica.hold();
+        CompletableFuture<String> covered = longPoll();
+        CompletableFuture<String> uncovered = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
+        queue.close();
+        assertThatThrownBy(uncovered::join).hasCauseInstanceOf(ClosedException.class);
+        assertThat(covered).isNotDone();
+        replica.release();
+        assertThat(covered.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
+    }
+
+    @Test
+    void closingAHandleLetsATakingThreadHaveTheMessageThatIsBeingRemoved() throws Exception {
+        queue.send("just in time");
+        replica.hold();
+        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
+        await().until(() -> replica.heldCommands() == 1);
+        queue.close();
+        replica.release();
+        assertThat(taker.get(60, TimeUnit.SECONDS)).isEqualTo("just in time");
+    }
+
+    @Test
+    void closingAHandleCompletesInFlightPollAndDrain() throws Exception {
+        queue.sendAll(List.of("polled", "drained", "also drained"));
+        replica.hold();
+        CompletableFuture<String> poll = queue.pollAsync();
+        await().until(() -> replica.heldCommands() == 1);
+        List<String> drained = new ArrayList<>();
+        FutureTask<?> drain =
+                SingleNodeFixture.runOnNewThread(() -> queue.asBlockingQueue().drainTo(drained, 2));
+        await().until(() -> replica.heldCommands() == 2);
+        queue.close();
+        replica.release();
+        assertThat(poll.get(60, TimeUnit.SECONDS)).isEqualTo("polled");
+        drain.get(60, TimeUnit.SECONDS);
+        assertThat(drained).containsExactly("drained", "also drained");
+    }
+
+    @Test
+    void waiterOfClosedHandleFailsAfterEmptyTake() throws Exception {
+        queue.send("purged");
+        replica.hold();
+        FutureTask<Long> purge = SingleNodeFixture.runOnNewThread(fixture.queue()::purge);
+        await().until(() -> replica.heldCommands() == 1);
+        CompletableFuture<String> closedWaiter = longPoll();
+        await().until(() -> replica.heldCommands() == 2);
+        queue.close();
+        replica.release();
+        assertThat(purge.get(60, TimeUnit.SECONDS)).isEqualTo(1);
+        assertThatThrownBy(closedWaiter::join).hasCauseInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void lostResponseAfterCloseIsOutcomeUnknown() {
+        queue.send("perhaps gone");
+        replica.hold();
+        CompletableFuture<String> waiter = longPoll();
+        await().until(() -> replica.heldCommands() == 1);
+        queue.close();
+        replica.loseHeld();
+        assertThatThrownBy(waiter::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void closedHandleWaitsAtMostTheCallTimeout() {
+        RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
+        queue.send("late");
+        replica.hold();
+        CompletableFuture<String> waiter = shortTimeout.pollAsync(Duration.ofHours(1));
+        await().until(() -> replica.heldCommands() == 1);
+        shortTimeout.close();
+        assertThatThrownBy(waiter::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        replica.release();
+        assertThat(fixture.queue().poll()).isEqualTo("late");
+    }
+
+    @Test
+    void closingTheNodeFailsAllWaiters() {
+        FutureTask<String> taker = SingleNodeFixture.runOnNewThread(queue::take);
+        CompletableFuture<String> waiter = longPoll();
+        await().during(Duration.ofMillis(100)).until(() -> !waiter.isDone());
+        fixture.close();
+        assertThatThrownBy(waiter::join).hasCauseInstanceOf(ClosedException.class);
+        assertThatThrownBy(() -> taker.get(60, TimeUnit.SECONDS)).hasCauseInstanceOf(ClosedException.class);
+        assertThatThrownBy(queue::poll).isInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void pollOnClosedNodeFails() {
+        fixture.close();
+        assertThatThrownBy(longPoll()::join).hasCauseInstanceOf(ClosedException.class);
+    }
+
+    @Test
+    void nodeFailureFailsAllWaiters() {
+        CompletableFuture<String> waiter = longPoll();
+        replica.fail(new java.io.IOException("Input/output error"));
+        assertThatThrownBy(waiter::join)
+                .hasCauseInstanceOf(NodeFailedException.class)
+                .hasMessageContaining("Input/output error");
+    }
+
+    /**
+     * The Raft thread can fail, for example on data from another release, while the node is still being constructed.
+     */
+    @Test
+    void failureDuringStartupIsReported() {
+        var reported = new CompletableFuture<Throwable>();
+        var cause = new java.io.IOException("written by another release");
+        var options = replica.options().withListeners(List.of(new NodeListener() {
+            @Override
+            public void failed(Throwable error) {
+                reported.complete(error);
+            }
+        }));
+        try (var node = ReplicatedNode.start(
+                options,
+                nodeOptions -> {
+                    var failing = new InMemoryReplica(nodeOptions);
+                    failing.fail(cause);
+                    return failing;
+                },
+                1_000)) {
+            assertThat(reported.join()).isSameAs(cause);
+            assertThatThrownBy(node.queue("orders", PayloadCodec.string()).pollAsync()::join)
+                    .hasCauseInstanceOf(NodeFailedException.class);
+        }
+    }
+
+    @Test
+    void failedNodeTakesFromNoQueue() {
+        RaftQueue<String> other = fixture.node.queue("other", PayloadCodec.string());
+        other.send("stays");
+        CompletableFuture<String> waiter = longPoll();
+        replica.fail(new java.io.IOException("Input/output error"));
+        assertThatThrownBy(waiter::join).hasCauseInstanceOf(NodeFailedException.class);
+        assertThatThrownBy(other.pollAsync()::join).hasCauseInstanceOf(NodeFailedException.class);
+        assertThat(replica.takes).hasValue(0);
+    }
+
+    /** The callbacks occupy all threads, so the pool must still be able to grow. */
+    @Test
+    void callbacksMayAwaitEachOtherDuringClose() throws Exception {
+        int many = 4 * Runtime.getRuntime().availableProcessors() + 4;
+        var arrived = new CountDownLatch(many);
+        List<CompletableFuture<Boolean>> reported = new ArrayList<>();
+        for (int i = 0; i < many; i++) {
+            reported.add(longPoll().handle((message, error) -> {
+                arrived.countDown();
+                return awaited(arrived);
+            }));
+        }
+        fixture.close();
+        CompletableFuture.allOf(reported.toArray(CompletableFuture[]::new)).get(20, TimeUnit.SECONDS);
+    }
+
+    private static boolean awaited(CountDownLatch latch) {
+        try {
+            return latch.await(1, TimeUnit.MINUTES);
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests workers on a real cluster: a lease is valid, and expires, on all nodes. */
+@Timeout(180)
+class ClusterLeasesTest {
+    private static final Duration SHORT = Duration.ofSeconds(1);
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void expiredLeaseWakesWorkerOnAnotherNode() throws Exception {
+        try (var cluster = ClusterFixture.started(directory, 3)) {
+            cluster.queue(1).configure(settings -> settings.lease(SHORT));
+            cluster.queue(1).send("m");
+            long startNanos = System.nanoTime();
+            Delivery<String> first = cluster.queue(1).lease();
+            Delivery<String> second = cluster.queue(2).lease(Duration.ofSeconds(30));
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            assertThat(second.deliveryCount()).isEqualTo(2);
+            assertThat(first.leaseRemaining()).isZero();
+            assertThat(millis).isBetween(SHORT.toMillis() * 9 / 10, SHORT.toMillis() + 10_000);
+            second.ack();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void workersThatWaitWriteNothing() throws Exception {
+        try (var cluster = ClusterFixture.started(directory, 3)) {
+            cluster.queue(1).send("first");
+            cluster.queue(1).lease().ack();
+            for (int i = 0; i < 100; i++) {
+                var unused = cluster.queue(1 + i % 3).leaseAsync(1, Duration.ofMinutes(5));
+            }
+            cluster.queue(2).subscribe(4, delivery -> {});
+            AtomicLong before = new AtomicLong();
+            await().during(Duration.ofSeconds(3)).atMost(Duration.ofSeconds(20)).until(() -> {
+                long now = cluster.node(1).status().commitIndex();
+                return before.getAndSet(now) == now;
+            });
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void leaseExtensionsAreBatched() throws Exception {
+        int workers = 30;
+        Duration lease = Duration.ofSeconds(2);
+        BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
+        CountDownLatch proceed = new CountDownLatch(1);
+        try (RaftNode node = RaftNode.temporary()) {
+            List<Delivery<String>> running = new ArrayList<>();
+            for (int i = 0; i < workers; i++) { // staggered starts
+                RaftQueue<String> queue = node.queue("q" + i, PayloadCodec.string());
+                queue.configure(settings -> settings.lease(lease));
+                queue.subscribe(1, delivery -> {
+                    started.add(delivery);
+                    proceed.await();
+                });
+                queue.send("m");
+                running.add(started.take());
+            }
+            long written = node.status().commitIndex();
+            long watched = System.nanoTime() + 2 * lease.toNanos();
+            await().until(() -> System.nanoTime() - watched > 0);
+            long entries = node.status().commitIndex() - written;
+            long lasting = running.stream()
+                    .filter(delivery -> !delivery.leaseRemaining().isZero())
+                    .count();
+            proceed.countDown();
+            assertThat(lasting).isEqualTo(workers);
+            assertThat(entries).as("for four extensions of each").isLessThan(3 * workers);
+        }
+    }
+
+    @Test
+    void restartedNodeLeasesAndAcksWhileAPeerIsDown() throws Exception {
+        try (var cluster = ClusterFixture.started(directory, 3)) {
+            cluster.queue(1).sendAll(List.of("a", "b"));
+            String receipt = cluster.queue(1).lease().receipt();
+            cluster.stop(3);
+            cluster.stop(2);
+            cluster.start(2);
+            cluster.node(2).awaitReady(Duration.ofSeconds(60));
+            assertThat(cluster.queue(2)
+                            .settleAsync(List.of(receipt), Settlement.ack())
+                            .join())
+                    .isEmpty();
+            assertThat(cluster.queue(2).lease(Duration.ofSeconds(5)).payload()).isEqualTo("b");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void eachMessageIsAckedOnceDespiteANodeCrash() throws Exception {
+        int messages = 2_000;
+        Map<String, Integer> handled = new ConcurrentHashMap<>();
+        try (var cluster = ClusterFixture.started(directory, 3)) {
+            cluster.queue(1).configure(settings -> settings.lease(Duration.ofSeconds(5)));
+            List<Worker> workers = new ArrayList<>();
+            for (int node = 1; node <= 3; node++) {
+                workers.add(cluster.queue(node)
+                        .subscribe(8, delivery -> handled.merge(delivery.payload(), 1, Integer::sum)));
+            }
+            int survivor = cluster.follower();
+            for (int from = 0; from < messages; from += 100) {
+                cluster.queue(survivor)
+                        .sendAll(IntStream.range(from, from + 100)
+                                .mapToObj(i -> "m" + i)
+                                .toList());
+                if (from == messages / 2) {
+                    cluster.kill(cluster.awaitLeader());
+                }
+            }
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> cluster.node(survivor).queueStats("orders").acked() == messages);
+            QueueStats stats = cluster.node(survivor).queueStats("orders");
+            assertThat(stats.sent()).isEqualTo(messages);
+            assertThat(stats.depth() + stats.leased() + stats.delayed() + stats.dead())
+                    .isZero();
+            assertThat(handled).hasSize(messages);
+            assertThat(handled.values().stream().mapToInt(count -> count - 1).sum())
+                    .as("duplicates: in flight on the crashed node")
+                    .isLessThanOrEqualTo(8);
+        }
+    }
+}

@@ -1,0 +1,481 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.JoinOutcome;
+import io.raftqueue.MemberStatus;
+import io.raftqueue.MembershipException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NodeFigure;
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeStatus;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.Role;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.queue.Changes;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.Outcome;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.runtime.Replica;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fake cluster that runs the real state machine in memory on one thread. Tests can hold or fail commands to control
+ * what happens between a call and its response.
+ */
+public class InMemoryReplica implements Replica {
+    private record Held(Command command, CompletableFuture<Result> response, Consumer<Result> late) {}
+
+    private final NodeOptions options;
+    private final ExecutorService engine;
+    public final QueueState state = new QueueState();
+    private final UUID incarnation = UUID.randomUUID();
+    private final Map<List<Long>, MessageBody> bodies = new ConcurrentHashMap<>();
+    private final Map<String, ReplicatedQueueStats> stats = new ConcurrentHashMap<>();
+    private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
+    private final Queue<Held> held = new ArrayDeque<>();
+    private volatile boolean holding;
+    private final Queue<Runnable> heldResponses = new ArrayDeque<>();
+    private volatile boolean holdingResponses;
+    private volatile boolean leaderless;
+    private volatile boolean full;
+    private volatile boolean closed;
+    private volatile int formatLevel = CommandCodec.LEVEL;
+    private volatile boolean levelUnknown;
+    private volatile long secret;
+    private volatile boolean behind;
+    private long index;
+
+    /** Milliseconds by which cluster time is ahead of the index. */
+    private long ahead;
+
+    /** The number of takes that reached the log. */
+    final AtomicInteger takes = new AtomicInteger();
+
+    /** The messages that were read. */
+    final Set<List<Long>> bodiesRead = ConcurrentHashMap.newKeySet();
+
+    /** The number of put-back commands applied. */
+    final AtomicInteger putBacks = new AtomicInteger();
+
+    /** The number of read barriers requested. */
+    public final AtomicInteger barriers = new AtomicInteger();
+
+    /** The largest limit of any message lookup. */
+    final AtomicInteger maxLookupLimit = new AtomicInteger();
+
+    /** If set, thrown when a message body is read. */
+    volatile @Nullable Error readError;
+
+    /** The number of upcoming settlements whose submission throws an error. */
+    final AtomicInteger failingSettlements = new AtomicInteger();
+
+    /** Submitting the next command of this type throws an error. */
+    final AtomicReference<@Nullable Class<? extends Command>> failingCommand = new AtomicReference<>();
+
+    /** Overrides the result of the next command, for limits that take too long to reach. */
+    public final AtomicReference<@Nullable Result> nextResult = new AtomicReference<>();
+
+    volatile Thread thread;
+
+    public InMemoryReplica(NodeOptions options) {
+        this.options = options;
+        this.engine = Executors.newSingleThreadExecutor(task -> {
+            thread = new Thread(task, "engine");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    /** Holds all further commands. */
+    public void hold() {
+        holding = true;
+    }
+
+    /** Applies the held commands and stops holding. */
+    public void release() {
+        engine.execute(() -> {
+            holding = false; // on the engine thread, so that new commands cannot overtake held ones
+            while (!held.isEmpty()) {
+                Held next = held.remove();
+                respond(next.response(), apply(next.command()), next.late());
+            }
+        });
+    }
+
+    /** Times out the held commands. They may still be applied later. */
+    public void timeOutHeld() {
+        engine.execute(() -> held.forEach(
+                entry -> entry.response().completeExceptionally(new OutcomeUnknownException("no answer in time"))));
+    }
+
+    /** Drops the held commands. Their callers cannot know whether they were applied. */
+    public void loseHeld() {
+        engine.execute(() -> {
+            while (!held.isEmpty()) {
+                Held next = held.remove();
+                next.response().completeExceptionally(new OutcomeUnknownException("the answer is lost"));
+                next.late().accept(null);
+            }
+        });
+    }
+
+    public int heldCommands() {
+        return CompletableFuture.supplyAsync(held::size, engine).join();
+    }
+
+    /** Makes commands and barriers fail immediately, as they would at their deadline without a leader. */
+    public void leaderless(boolean leaderless) {
+        this.leaderless = leaderless;
+    }
+
+    /** Simulates a full disk. */
+    public void full(boolean full) {
+        this.full = full;
+    }
+
+    @Override
+    public String id() {
+        return options.id();
+    }
+
+    @Override
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<Result> late) {
+        command.checkNames();
+        if (command.unwrap() instanceof DeliveryCommand.SettleCommand
+                && failingSettlements.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+            throw new StackOverflowError();
+        }
+        if (failingCommand.compareAndSet(command.unwrap().getClass(), null)) {
+            throw new StackOverflowError();
+        }
+        if (closed) {
+            return CompletableFuture.failedFuture(new ClosedException("closed"));
+        }
+        if (command.level() > formatLevel && !levelUnknown) {
+            return CompletableFuture.failedFuture(new NoLeaderException("not every member can read it"));
+        }
+        var response = new CompletableFuture<Result>();
+        boolean rejected = leaderless;
+        engine.execute(() -> {
+            if (rejected) {
+                if (!response.completeExceptionally(new NoLeaderException("no leader"))) {
+                    late.accept(null);
+                }
+            } else if (full && command.bodies() > 0) {
+                response.completeExceptionally(new StorageFullException("no room"));
+            } else if (holding) {
+                held.add(new Held(command, response, late));
+            } else if (response.isDone()) {
+                late.accept(null); // cancelled before it was proposed
+            } else {
+                Result override = nextResult.getAndSet(null);
+                respond(response, override == null ? apply(command) : override, late);
+            }
+        });
+        return response;
+    }
+
+    private void respond(CompletableFuture<Result> response, Result result, Consumer<Result> late) {
+        Runnable deliver = () -> {
+            if (!response.complete(result)) {
+                late.accept(result);
+            }
+        };
+        if (holdingResponses) {
+            heldResponses.add(deliver);
+        } else {
+            deliver.run();
+        }
+    }
+
+    /** Applies further commands but holds their responses. */
+    void holdResponses() {
+        holdingResponses = true;
+    }
+
+    int heldResponses() {
+        return CompletableFuture.supplyAsync(heldResponses::size, engine).join();
+    }
+
+    /** Delivers the held responses. */
+    void releaseResponses() {
+        engine.execute(() -> {
+            holdingResponses = false;
+            heldResponses.forEach(Runnable::run);
+            heldResponses.clear();
+        });
+    }
+
+    protected Result apply(Command command) {
+        index++;
+        if (command.unwrap() instanceof Command.Take) {
+            takes.incrementAndGet();
+        } else if (command.unwrap() instanceof Command.PutBack) {
+            putBacks.incrementAndGet();
+        }
+        var arrived = new ArrayList<String>();
+        int before = state.allStats().size();
+        var batch = new CommandBatch(incarnation, 1, index, List.of(command));
+        Outcome outcome = state.apply(index, index + ahead, batch, new Changes() {
+            @Override
+            public void stored(long queueUid, long firstId, int count, long at, int firstSlot) {
+                for (int i = 0; i < count; i++) {
+                    bodies.put(List.of(queueUid, firstId + i), command.body(firstSlot + i));
+                }
+            }
+
+            @Override
+            public void secret(long now) {
+                secret = now;
+            }
+
+            @Override
+            public void queueDropped(long queueUid, String queue) {
+                stats.remove(queue);
+            }
+
+            @Override
+            public void stats(ReplicatedQueueStats after) {
+                if (after.hasMoreAvailableThan(stats.put(after.name(), after))) {
+                    arrived.add(after.name());
+                }
+            }
+        });
+        if (state.allStats().size() != before) {
+            options.listeners().forEach(NodeListener::queuesChanged);
+        }
+        arrived.forEach(queue -> arrivals.forEach(listener -> listener.accept(queue)));
+        return ((Outcome.Applied) outcome).results().get(0);
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(long deadlineNanos) {
+        barriers.incrementAndGet();
+        return leaderless
+                ? CompletableFuture.failedFuture(new NoLeaderException("no leader"))
+                : CompletableFuture.runAsync(() -> behind = false, engine);
+    }
+
+    @Override
+    public ReplicatedQueueStats queueStats(String queue) {
+        return behind ? null : stats.get(queue);
+    }
+
+    @Override
+    public List<ReplicatedQueueStats> allQueueStats() {
+        return List.copyOf(stats.values());
+    }
+
+    @Override
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
+        maxLookupLimit.accumulateAndGet(limit, Math::max);
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    ReplicatedQueueStats now = state.stats(queue);
+                    return new Messages(
+                            now == null ? 0 : now.uid(),
+                            state.messages(queue, states, fromId, limit),
+                            state.time(),
+                            Map.of(incarnation, id()));
+                },
+                engine);
+    }
+
+    @Override
+    public long secret() {
+        return behind ? 0 : secret;
+    }
+
+    /** Simulates a restart: applied state is not visible until a read barrier completes. */
+    void simulateRestart() {
+        behind = true;
+    }
+
+    /** Advances cluster time and applies everything that becomes due. */
+    public void advanceTime(Duration time) {
+        CompletableFuture.runAsync(
+                        () -> {
+                            ahead += time.toMillis();
+                            String due = state.findDueQueue(index + ahead);
+                            while (due != null) {
+                                apply(new DeliveryCommand.PassTime(due));
+                                due = state.findDueQueue(index + ahead);
+                            }
+                        },
+                        engine)
+                .join();
+    }
+
+    @Override
+    public MessageBody body(long queueUid, long id) {
+        MessageBody body = bodies.get(List.of(queueUid, id));
+        bodiesRead.add(List.of(queueUid, id));
+        Error error = readError;
+        if (error != null) {
+            throw error;
+        }
+        if (body == null) {
+            throw new IllegalStateException("no longer stored");
+        }
+        return body;
+    }
+
+    /** Treats every second body as cached. */
+    @Override
+    public MessageBody cachedBody(long queueUid, long id) {
+        return id % 2 == 0 ? null : body(queueUid, id);
+    }
+
+    /** Deletes the bodies that no queued message references, as log compaction does. */
+    void forgetOldBodies() {
+        CompletableFuture.runAsync(
+                        () -> {
+                            var kept = new HashSet<List<Long>>();
+                            state.messages("orders", EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE)
+                                    .forEach(entry -> kept.add(List.of(entry.bodyQueue(), entry.body())));
+                            bodies.keySet().retainAll(kept);
+                        },
+                        engine)
+                .join();
+    }
+
+    /** Makes all stored bodies unreadable. */
+    void forgetBodies() {
+        bodies.clear();
+    }
+
+    boolean isClosed() {
+        return engine.isShutdown();
+    }
+
+    @Override
+    public void onArrival(Consumer<String> listener) {
+        arrivals.add(listener);
+    }
+
+    /** Sets the format level that all members support. */
+    public void formatLevel(int level) {
+        formatLevel = level;
+        if (levelUnknown) {
+            levelUnknown = false;
+            release();
+        }
+    }
+
+    /** A member has not reported its level: commands wait in order until {@link #formatLevel(int)} is called. */
+    void formatLevelUnknown() {
+        hold();
+        levelUnknown = true;
+        formatLevel = CommandCodec.LEVEL_1;
+    }
+
+    @Override
+    public int formatLevel() {
+        return formatLevel;
+    }
+
+    /** Simulates an engine failure. */
+    public void fail(Throwable cause) {
+        options.listeners().forEach(listener -> listener.failed(cause));
+    }
+
+    /** Returns the listener that receives the engine's events. */
+    public NodeListener listener() {
+        return options.listeners().get(0);
+    }
+
+    NodeOptions options() {
+        return options;
+    }
+
+    @Override
+    public NodeStatus status() {
+        return new NodeStatus(
+                id(),
+                "3f2a",
+                leaderless ? Role.CANDIDATE : Role.LEADER,
+                leaderless ? null : id(),
+                null,
+                null,
+                1,
+                index,
+                index,
+                index,
+                List.of(new MemberStatus(
+                        id(),
+                        "localhost:1",
+                        "",
+                        leaderless ? Role.CANDIDATE : Role.LEADER,
+                        true,
+                        true,
+                        true,
+                        -1,
+                        null)),
+                leaderless ? List.of("there is no leader") : List.of(),
+                Map.of("state", "Leader", "term", "1"),
+                Map.of(
+                        NodeFigure.LOG_BYTES.key(),
+                        17.0,
+                        NodeFigure.COMMIT_P99_MILLIS.key(),
+                        1.5,
+                        NodeFigure.VOTERS_REACHABLE.key(),
+                        1.0),
+                Map.of(),
+                null,
+                false,
+                false);
+    }
+
+    @Override
+    public void requestJoin(String raftAddress) {}
+
+    @Override
+    public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
+        return CompletableFuture.failedFuture(new MembershipException(
+                MembershipException.Reason.UNREACHABLE, "nothing answers at " + raftAddress + "; nothing changed"));
+    }
+
+    @Override
+    public CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos) {
+        return CompletableFuture.failedFuture(
+                new MembershipException(MembershipException.Reason.UNKNOWN_MEMBER, "there is no member " + id));
+    }
+
+    @Override
+    public CompletableFuture<Void> snapshot() {
+        return CompletableFuture.runAsync(() -> {}, engine);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        CompletableFuture.runAsync(() -> {}, engine).join();
+        engine.shutdown();
+    }
+}

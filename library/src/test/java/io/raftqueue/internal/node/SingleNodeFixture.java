@@ -1,0 +1,128 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.NodeListener;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+
+/**
+ * A node backed by a {@link InMemoryReplica}, for tests that control the engine. {@link AccessMode} selects whether its
+ * queues are accessed directly or through a client.
+ */
+public final class SingleNodeFixture implements AutoCloseable {
+    /** How a test accesses the queues. */
+    enum AccessMode {
+        MEMBER,
+        CLIENT;
+
+        /** Skips the rest of the test in client mode. */
+        void assumeMember(String reason) {
+            Assumptions.assumeTrue(this == MEMBER, reason);
+        }
+    }
+
+    public final ReplicatedNode node;
+    public final InMemoryReplica replica;
+    private final @Nullable HttpAdapter http;
+    private final @Nullable RaftQueueClient client;
+
+    public SingleNodeFixture(NodeListener... listeners) {
+        this(1 << 20, listeners);
+    }
+
+    /**
+     * @param memory the limit on bytes fetched but not yet delivered
+     */
+    SingleNodeFixture(long memory, NodeListener... listeners) {
+        this(memory, 1_000, listeners);
+    }
+
+    SingleNodeFixture(AccessMode mode, NodeListener... listeners) {
+        this(mode, 1 << 20, 1_000, listeners);
+    }
+
+    SingleNodeFixture(long memory, int maxMessageBytes, NodeListener... listeners) {
+        this(AccessMode.MEMBER, memory, maxMessageBytes, listeners);
+    }
+
+    SingleNodeFixture(AccessMode mode, long memory, int maxMessageBytes, NodeListener... listeners) {
+        var opened = new InMemoryReplica[1];
+        node = ReplicatedNode.start(
+                options(maxMessageBytes, listeners),
+                nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions),
+                memory);
+        replica = opened[0];
+        http = mode == AccessMode.MEMBER
+                ? null
+                : HttpAdapter.builder(node).address("localhost:0").start();
+        client = http == null
+                ? null
+                : RaftQueueClient.builder()
+                        .to(http.address())
+                        .timeout(Duration.ofSeconds(5))
+                        .maxMessageBytes(maxMessageBytes)
+                        .open();
+    }
+
+    public static NodeOptions options(int maxMessageBytes, NodeListener... listeners) {
+        return new NodeOptions(
+                "node01",
+                Path.of("unused"),
+                new NodeOptions.Begin.Standalone(),
+                "localhost:1",
+                null,
+                "",
+                Duration.ofSeconds(5),
+                maxMessageBytes,
+                4 * maxMessageBytes,
+                0,
+                true,
+                false,
+                List.of(listeners));
+    }
+
+    /** The queue {@code orders}, of strings. */
+    public RaftQueue<String> queue() {
+        return queue("orders", PayloadCodec.string());
+    }
+
+    <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec) {
+        return client == null ? node.queue(name, codec) : client.queue(name, codec);
+    }
+
+    <T> RaftQueue<T> queue(String name, Class<T> type) {
+        return queue(name, PayloadCodec.json(type));
+    }
+
+    /** Returns the node that owns the queue handles, which is the client's in client mode. */
+    ReplicatedNode owner() {
+        return (ReplicatedNode) queue().node();
+    }
+
+    /** Starts a blocking call on a new thread. */
+    static <V> FutureTask<V> runOnNewThread(Callable<V> call) {
+        var task = new FutureTask<>(call);
+        var thread = new Thread(task);
+        thread.setDaemon(true);
+        thread.start();
+        return task;
+    }
+
+    @Override
+    public void close() {
+        if (client != null) {
+            client.close();
+            http.close();
+        }
+        node.close();
+    }
+}

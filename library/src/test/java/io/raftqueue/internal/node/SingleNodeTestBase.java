@@ -1,0 +1,23 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.RaftQueue;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+
+/** Base class that gives each test its own node and the queue {@code orders}. */
+abstract class SingleNodeTestBase {
+    final SingleNodeFixture fixture = new SingleNodeFixture();
+    final InMemoryReplica replica = fixture.replica;
+    final RaftQueue<String> queue = fixture.queue();
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    /** Starts a poll that waits longer than any test runs. */
+    CompletableFuture<String> longPoll() {
+        return queue.pollAsync(Duration.ofHours(1));
+    }
+}

@@ -1,0 +1,58 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.consensus.RaftMessage;
+import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A single voter remains leader after a stall. Commands forwarded by a learner must then follow the new no-op, like its
+ * own.
+ */
+class StalledSingleVoterTest {
+    private static boolean isResponse(PeerMessage message) {
+        return message instanceof PeerMessage.Consensus c
+                && (c.envelope().message() instanceof RaftMessage.AppendResponse
+                        || c.envelope().message() instanceof RaftMessage.HeartbeatResponse);
+    }
+
+    @Test
+    void messageFromLearnerGetsFullTtl() {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember leader = scenario.leader();
+        scenario.advance(1);
+        SimulatedMember learner = scenario.nodes.join();
+        scenario.network =
+                (to, message) -> !(isResponse(message) && learner.core.session.canSend()); // prevents promotion
+        scenario.within(30, learner.core.session::canSend);
+        assertThat(leader.core.consensus.configuration().voters()).hasSize(1);
+        leader.paused = true;
+        scenario.advance(60);
+        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), -1, 30_000);
+        CompletableFuture<Result> sent =
+                scenario.submit(learner, new SendingCommand.SendEach(NodeScenario.QUEUE, List.of(sending)), 30);
+        scenario.step();
+        leader.paused = false;
+        while (scenario.nodes.network.pending(
+                learner.slot, leader.slot)) { // as on the Raft thread: tasks first, then the tick
+            PeerMessage.Envelope queued = scenario.nodes.network.poll(learner.slot, leader.slot, false);
+            if (!isResponse(queued.message())) {
+                leader.receive(queued);
+            }
+        }
+        leader.tick();
+        scenario.network = (to, message) -> true;
+        assertThat(scenario.awaitResult(sent)).isInstanceOf(Result.SentEach.class);
+
+        Result taken = scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 1), 30));
+
+        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+    }
+}

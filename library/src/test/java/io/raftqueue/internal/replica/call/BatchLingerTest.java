@@ -1,0 +1,55 @@
+package io.raftqueue.internal.replica.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class BatchLingerTest {
+    private static final long MILLI = 1_000_000;
+
+    private final BatchLinger linger = new BatchLinger();
+
+    @Test
+    void firstAndSmallBatchesNeverLinger() {
+        assertThat(linger.nanos(1, 0, 0, -5 * MILLI)).isZero();
+        linger.onResponse(3, 0, MILLI);
+        assertThat(linger.nanos(1, 0, 0, MILLI)).isZero();
+    }
+
+    @Test
+    void lingersOneRoundTripForHalfOfPreviousBatch() {
+        linger.onResponse(64, 0, MILLI);
+        assertThat(linger.nanos(31, 0, 0, MILLI + MILLI / 4)).isEqualTo(MILLI - MILLI / 4);
+        assertThat(linger.nanos(32, 0, 0, MILLI + MILLI / 4)).isZero();
+        assertThat(linger.nanos(1, 0, 0, 2 * MILLI)).isZero();
+    }
+
+    @Test
+    void lingerIsCappedAtTwoMilliseconds() {
+        linger.onResponse(64, 0, 500 * MILLI);
+        assertThat(linger.nanos(1, 0, 0, 500 * MILLI)).isEqualTo(2 * MILLI);
+    }
+
+    @Test
+    void batchesCompletedTogetherCountAsOne() {
+        linger.onResponse(64, 0, MILLI);
+        linger.onResponse(32, 0, MILLI);
+        assertThat(linger.nanos(16, 0, 0, MILLI)).isPositive();
+    }
+
+    @Test
+    void nextBatchIsExpectedOnlyAfterBackToBackCalls() {
+        linger.onSent(0);
+        linger.onResponse(1, 0, MILLI);
+        assertThat(linger.busyNanos(MILLI)).isZero();
+
+        linger.onSent(MILLI);
+        linger.onResponse(1, MILLI, 2 * MILLI);
+        assertThat(linger.busyNanos(2 * MILLI)).isEqualTo(MILLI);
+        assertThat(linger.busyNanos(3 * MILLI)).isZero();
+
+        linger.onSent(10 * MILLI);
+        linger.onResponse(1, 10 * MILLI, 11 * MILLI);
+        assertThat(linger.busyNanos(11 * MILLI)).isZero();
+    }
+}

@@ -1,0 +1,179 @@
+package io.raftqueue.mutants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.StringWriter;
+import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import javax.tools.FileObject;
+import javax.tools.ForwardingJavaFileManager;
+import javax.tools.JavaCompiler;
+import javax.tools.JavaFileManager;
+import javax.tools.JavaFileObject;
+import javax.tools.SimpleJavaFileObject;
+import javax.tools.ToolProvider;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherConfig;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
+
+/**
+ * Loads a second copy of the library and its tests, with mutations applied to the source. Each mutated text must occur
+ * exactly once, so that a refactoring cannot silently disable a mutant.
+ */
+final class MutatedLibrary extends URLClassLoader {
+    private static final Path SOURCES = Path.of("src/main/java/io/raftqueue/internal");
+
+    private final Map<String, byte[]> changed = new HashMap<>();
+
+    /** Replaces the text {@code from} in a source file with {@code to}. */
+    record Change(String file, String from, String to) {}
+
+    private MutatedLibrary(List<URL> classDirectories) {
+        super(classDirectories.toArray(URL[]::new), MutatedLibrary.class.getClassLoader());
+    }
+
+    static MutatedLibrary with(List<Change> changes) throws IOException {
+        String classPath = System.getProperty("java.class.path");
+        List<URL> classDirectories = new ArrayList<>();
+        for (String part : classPath.split(File.pathSeparator, -1)) {
+            if (Files.isDirectory(Path.of(part))) {
+                classDirectories.add(Path.of(part).toUri().toURL());
+            }
+        }
+        var library = new MutatedLibrary(classDirectories);
+        Map<String, String> texts = new HashMap<>();
+        for (Change change : changes) {
+            String text = texts.containsKey(change.file)
+                    ? texts.get(change.file)
+                    : Files.readString(SOURCES.resolve(change.file + ".java"));
+            assertThat(text.split(Pattern.quote(change.from), -1))
+                    .as("\"%s\" occurs exactly once in %s", change.from, change.file)
+                    .hasSize(2);
+            texts.put(change.file, text.replace(change.from, change.to));
+        }
+        if (!texts.isEmpty()) {
+            library.compile(texts, classPath);
+        }
+        return library;
+    }
+
+    private void compile(Map<String, String> texts, String classPath) throws IOException {
+        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        var diagnostics = new StringWriter();
+        try (var files = new InMemory(compiler.getStandardFileManager(null, null, null))) {
+            List<Source> sources = texts.entrySet().stream()
+                    .map(text -> new Source(text.getKey(), text.getValue()))
+                    .toList();
+            List<String> options = List.of("-cp", classPath, "-proc:none", "-nowarn", "-Xlint:none", "-parameters");
+            assertThat(compiler.getTask(diagnostics, files, null, options, null, sources)
+                            .call())
+                    .as(diagnostics::toString)
+                    .isTrue();
+        }
+    }
+
+    /**
+     * Runs one test, such as {@code node.PutBackTest#itsMethod}, with all its parameters against the mutated library.
+     */
+    List<Failure> failures(String name) throws ClassNotFoundException {
+        int end = name.indexOf('#');
+        Class<?> test = loadClass("io.raftqueue.internal." + name.substring(0, end));
+        var selected = Arrays.stream(test.getDeclaredMethods())
+                .filter(each -> each.getName().equals(name.substring(end + 1)) && !each.isSynthetic())
+                .map(each -> DiscoverySelectors.selectMethod(test, each))
+                .toList();
+        assertThat(selected).as(name).hasSize(1);
+        var summary = new SummaryGeneratingListener();
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(this);
+        try {
+            var withoutListeners = LauncherConfig.builder()
+                    .enableTestExecutionListenerAutoRegistration(false)
+                    .enableLauncherSessionListenerAutoRegistration(false)
+                    .build();
+            LauncherFactory.create(withoutListeners)
+                    .execute(
+                            LauncherDiscoveryRequestBuilder.request()
+                                    .selectors(selected)
+                                    // Keeps the short timeout that the caller has set.
+                                    .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "false")
+                                    .build(),
+                            summary);
+        } finally {
+            thread.setContextClassLoader(before);
+        }
+        assertThat(summary.getSummary().getTestsStartedCount()).as(name).isPositive();
+        return summary.getSummary().getFailures();
+    }
+
+    /** Loads the project's classes itself instead of delegating to the parent. */
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        if (!name.startsWith("io.raftqueue.")) {
+            return super.loadClass(name, resolve);
+        }
+        synchronized (getClassLoadingLock(name)) {
+            Class<?> loaded = findLoadedClass(name);
+            return loaded != null ? loaded : findClass(name);
+        }
+    }
+
+    @Override
+    protected Class<?> findClass(String name) throws ClassNotFoundException {
+        byte[] bytes = changed.get(name);
+        return bytes == null ? super.findClass(name) : defineClass(name, bytes, 0, bytes.length);
+    }
+
+    private static final class Source extends SimpleJavaFileObject {
+        private final String text;
+
+        Source(String file, String text) {
+            super(URI.create("string:///" + file + ".java"), Kind.SOURCE);
+            this.text = text;
+        }
+
+        @Override
+        public CharSequence getCharContent(boolean ignoreEncodingErrors) {
+            return text;
+        }
+    }
+
+    private final class InMemory extends ForwardingJavaFileManager<JavaFileManager> {
+        InMemory(JavaFileManager files) {
+            super(files);
+        }
+
+        @Override
+        public JavaFileObject getJavaFileForOutput(
+                Location location, String className, JavaFileObject.Kind kind, FileObject sibling) {
+            return new SimpleJavaFileObject(URI.create("mem:///" + className), kind) {
+                @Override
+                public OutputStream openOutputStream() {
+                    return new ByteArrayOutputStream() {
+                        @Override
+                        public void close() {
+                            changed.put(className, toByteArray());
+                        }
+                    };
+                }
+            };
+        }
+    }
+}

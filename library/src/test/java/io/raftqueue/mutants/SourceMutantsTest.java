@@ -1,0 +1,201 @@
+package io.raftqueue.mutants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.raftqueue.mutants.MutatedLibrary.Change;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.platform.launcher.listeners.TestExecutionSummary.Failure;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Mutation tests for fixes that no simulation covers: each mutant disables one fix in the source, and the named test
+ * must then fail. The mutants that simulations detect are in {@link io.raftqueue.internal.replica} and
+ * {@link io.raftqueue.internal.consensus}.
+ */
+@Tag("campaign")
+class SourceMutantsTest {
+    /** Some mutants only show under certain thread interleavings. */
+    private static final int RUNS = 20;
+
+    /** Each is named after the defect that it introduces. */
+    enum Mutant {
+        MESSAGES_ARE_READ_ON_HANDLER_THREADS(
+                "node.PutBackTest#messagesAreReadAtOnceThoughAllHandlersAreBusy",
+                change("node/ReplicatedNode", "threads.readers(),", "threads,"),
+                change(
+                        "node/CallbackThreads",
+                        "MAX_EXTRA_THREADS = 256;",
+                        "MAX_EXTRA_THREADS = 0;")), // otherwise extra threads read them late
+        FETCHED_BYTES_ARE_UNBOUNDED(
+                "node.PutBackTest#noMoreIsTakenThanThereIsMemoryFor",
+                change(
+                        "node/fetch/FetchCommands",
+                        "long bytes = consumers.memory.reserve(singleMessageBytes, maxBytes, callers);",
+                        "long bytes = maxBytes;")),
+        UNCLAIMED_MESSAGES_ARE_LOST(
+                "node.PutBackTest#cancelledTakeRestoresThePosition",
+                change(
+                        "node/fetch/WaitingCallers",
+                        "handovers.putBack(messages, outside); // no caller",
+                        "messages.size(); // no caller")),
+        A_CANCELLED_FUTURE_GETS_ITS_MESSAGE(
+                "node.PutBackTest#cancelledTakeRestoresThePosition",
+                change("node/fetch/Caller", "onWithdraw.run();", ""),
+                change("node/fetch/WaitingCallers", "if (!caller.isGone()) {", "if (caller != null) {"),
+                change("node/fetch/Handovers", "callers.leave(caller);", "")),
+        FETCH_OVERTAKES_RETURNED_MESSAGES(
+                "node.PutBackTest#nextPollDoesNotOvertakeAReturningMessage",
+                change(
+                        "node/fetch/WaitingCallers",
+                        "if (!paused && fetches.cancelled == 0 && waitQueue",
+                        "if (!paused && waitQueue")),
+        LEADERLESS_TAKE_FAILS_WAITERS(
+                "node.WaitingCallersTest#waitersOutliveATimeWithoutALeader",
+                change(
+                        "node/fetch/WaitingCallers",
+                        "= !caller.waiting && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;",
+                        "= caller.stopReason == null;")),
+        STALE_EMPTY_RESULT_ENDS_A_WAIT(
+                "node.WaitingCallersTest#expiredWaitRechecksTheQueue",
+                change("node/fetch/WaitingCallers", "!caller.waitedAfter(fetch.submittedAt)", "!caller.waiting")),
+        CLOSE_LOSES_IN_FLIGHT_FETCHES(
+                "node.PutBackTest#closeReturnsUnclaimedMessages",
+                change("node/ReplicatedNode", "consumers.finish(exception);", "")),
+        CLOSE_LOSES_UNDELIVERED_MESSAGES(
+                "node.PutBackTest#closeReturnsMessagesOfUnstartedHandlers",
+                change(
+                        "node/fetch/LocalConsumers",
+                        "waitQueues.values().forEach(callers -> callers.recall(reason));",
+                        "")),
+        FAILED_RETURN_IS_REPORTED_AS_NOT_TAKEN(
+                "node.PutBackTest#failedPutBackIsOutcomeUnknown",
+                change("node/fetch/Handovers", "recalled.add(caller);", "caller.failDecided(failure.get());")),
+        A_SECOND_CLOSE_RETURNS_AT_ONCE(
+                "node.PutBackTest#aSecondCloseWaitsForTheFirst",
+                change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
+        LEASES_ARE_NOT_EXTENDED(
+                "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
+                change("node/worker/HandlerLeases", ".forEach(due::add);", ".count();")),
+        STARTING_NODE_REJECTS_VALID_RECEIPTS(
+                "node.LeasesTest#restartedMemberAcceptsExistingReceipts",
+                change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
+        UNLIMITED_MAX_RUN_OVERFLOWS(
+                "node.WorkerTest#aHandlerMayTakeForever",
+                change(
+                        "node/worker/HandlerRun",
+                        "Calls.nanos(worker.options.maxRun())",
+                        "worker.options.maxRun().toNanos()")),
+        POISON_MESSAGE_DEAD_LETTERS_ITS_BATCH(
+                "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
+                change("node/worker/PendingMessages", "message.isLastAttempt(settings)", "settings.paused()")),
+        A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
+                "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
+                change(
+                        "queue/SendRules",
+                        "message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())",
+                        "message.fingerprint(0, true)")),
+        FAILED_DRAIN_LOSES_MESSAGES(
+                "node.QueueViewTest#drainToFullTargetLosesNothing",
+                change(
+                        "node/QueueView",
+                        "var unused = queue.putBackAndWait(messages.subList(next, messages.size()));",
+                        "")),
+        BLOCKED_PUT_SPINS(
+                "node.QueueViewTest#blockedPutWritesNothing",
+                change("node/QueueView", "if (hasCapacity(bytes) && (waited", "if ((waited"),
+                change("node/QueueView", "return hasCapacity(bytes) && offer(element);", "return offer(element);")),
+        BROWSE_IS_NOT_ATOMIC(
+                "node.BrowseTest#browseIsAConsistentSnapshot",
+                change("node/BrowseIterator", "PAGE_SIZE = 4_096", "PAGE_SIZE = 64")),
+        NULL_IS_A_PAYLOAD(
+                "node.ReplicatedQueueTest#aCodecThatGivesNullDropsNothing",
+                change(
+                        "node/Payloads",
+                        "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
+                        "return codec.decode(message);")),
+
+        LAGGING_FOLLOWER_IS_READY(
+                "replica.ReadinessTest#notReadyUntilCaughtUp",
+                change(
+                        "replica/status/Readiness",
+                        "if (probeSucceededRecently(now)) {",
+                        "if (f.appliedIndex() == f.commitIndex()) {")),
+        LOG_IS_NOT_RETAINED_FOR_ABSENT_MEMBER(
+                "log.SpaceAmplificationTest#logIsRetainedForLaggingMember",
+                change("log/Reclaimer", "return freeSpace <= 0 ? 0 :", "return freeSpace != 0 ? 0 :")),
+        TRANSFER_RESENDS_LOCAL_MESSAGES(
+                "log.SnapshotTransferTest#bodiesTheReceiverHasAreSkipped",
+                change("log/IncomingSnapshot", "            copyFromLocalLog();", "")),
+        SNAPSHOT_DROPS_QUEUES_OF_THE_NEXT_ONE(
+                "log.MessagesAndSnapshotsTest#queueCreatedAndDeletedAroundPendingSnapshotsDoesNotBreakRecovery",
+                change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {")),
+        A_NODE_DOES_NOT_START_AFTER_TWO_SNAPSHOTS(
+                "replica.SnapshotsOnBusyDiskTest#nodeRestartsAfterQueueWasDeletedBetweenSnapshots",
+                change("log/MessageIndex", "for (long uid : draft.dropped()) {", "for (long uid : dropped()) {"));
+
+        private final String test;
+        private final List<Change> changes;
+
+        Mutant(String test, Change... changes) {
+            this.test = test;
+            this.changes = List.of(changes);
+        }
+    }
+
+    private static Change change(String file, String from, String to) {
+        return new Change(file, from, to);
+    }
+
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.raftqueue");
+    private final Level level = logger.getLevel();
+
+    @BeforeEach
+    void silenceLogging() {
+        logger.setLevel(Level.OFF);
+    }
+
+    @AfterEach
+    void restoreLogging() {
+        logger.setLevel(level);
+        Awaitility.reset();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void isDetected(Mutant mutant) throws IOException, ClassNotFoundException {
+        Awaitility.setDefaultTimeout(Duration.ofSeconds(2)); // a timeout is the expected failure here
+        try (MutatedLibrary library = MutatedLibrary.with(mutant.changes)) {
+            List<Failure> failures = List.of();
+            for (int run = 0; run < RUNS && failures.isEmpty(); run++) {
+                failures = library.failures(mutant.test);
+            }
+            assertThat(failures).as("failures of %s", mutant.test).isNotEmpty();
+            System.out.println(mutant + ": " + failures.get(0).getException());
+        }
+    }
+
+    /** The control: without a mutation, the same tests pass. */
+    @Test
+    void allTestsPassWithoutMutation() throws IOException, ClassNotFoundException {
+        try (MutatedLibrary library = MutatedLibrary.with(List.of())) {
+            for (String test : Stream.of(Mutant.values())
+                    .map(mutant -> mutant.test)
+                    .distinct()
+                    .toList()) {
+                assertThat(library.failures(test)).as(test).isEmpty();
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.raftqueue.server.client.work;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.messages.ReceivedMessage;
+import io.raftqueue.server.client.terminal.Output;
+import java.io.ByteArrayOutputStream;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/** A child process that handles one message. It gets the body on stdin and the metadata in its environment. */
+final class MessageProcess {
+    /** The length of an error that a node stores. */
+    private static final int MAX_ERROR_BYTES = 1_000;
+
+    private static final int REJECTED = 100;
+
+    /** The exit codes that shells and similar launchers use for "not executable" and "not found". */
+    private static final Set<Integer> EXEC_FAILURE_CODES = Set.of(126, 127);
+
+    private static final long DRAIN_MILLIS = 500;
+
+    final ReceivedMessage message;
+    private final Process process;
+    private final Thread stderrCopier;
+    private final Thread stdoutCopier;
+
+    @GuardedBy("this")
+    private final byte[] tail = new byte[MAX_ERROR_BYTES];
+
+    @GuardedBy("this")
+    private long written;
+
+    /** Why this program terminated the process; empty if it did not. */
+    private volatile String terminationReason = "";
+
+    private volatile boolean redeliverNow;
+
+    private volatile boolean printing;
+    private volatile boolean stdoutClosed;
+    private volatile String execFailure = "";
+
+    private MessageProcess(ReceivedMessage message, Process process) {
+        this.message = message;
+        this.process = process;
+        this.stderrCopier = new Thread(this::copyStderr, "stderr of " + message.id());
+        stderrCopier.setDaemon(true);
+        stderrCopier.start();
+        this.stdoutCopier = new Thread(this::copyStdout, "stdout of " + message.id());
+        stdoutCopier.setDaemon(true);
+        stdoutCopier.start();
+    }
+
+    static MessageProcess start(ChildProcesses children, List<String> command, String queue, ReceivedMessage message)
+            throws IOException {
+        var builder = new ProcessBuilder(children.inOwnSession(command));
+        if (!Output.isPiped()) {
+            builder.redirectOutput(ProcessBuilder.Redirect.INHERIT);
+        }
+        Map<String, String> environment = builder.environment();
+        environment.keySet().removeIf(name -> name.startsWith("MESSAGE_"));
+        environment.put("MESSAGE_QUEUE", queue);
+        environment.put("MESSAGE_ID", message.id());
+        environment.put("MESSAGE_DELIVERIES", message.text("deliveryCount"));
+        environment.put("MESSAGE_SENT_AT", message.text("sentAt"));
+        environment.put("MESSAGE_CONTENT_TYPE", message.contentType());
+        put(environment, "MESSAGE_KEY", message.text("key"));
+        put(environment, "MESSAGE_GROUP", message.text("group"));
+        message.headers()
+                .forEach((name, value) -> put(
+                        environment,
+                        "MESSAGE_HEADER_" + name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "_"),
+                        value));
+        return new MessageProcess(message, children.start(builder));
+    }
+
+    private static void put(Map<String, String> environment, String name, String value) {
+        if (!value.isEmpty()) {
+            environment.put(name, value.replace("\0", "")); // NUL would terminate the variable
+        }
+    }
+
+    Process process() {
+        return process;
+    }
+
+    /** Records why the process is being terminated. */
+    void markTerminated(String reason, boolean immediately) {
+        terminationReason = reason;
+        redeliverNow = immediately;
+    }
+
+    /** Whether the reader of stdout has closed the pipe. */
+    boolean isStdoutClosed() {
+        return stdoutClosed;
+    }
+
+    /** Returns why the program could not be executed, judging by its exit code; empty if it ran. */
+    String execFailure() {
+        return execFailure;
+    }
+
+    boolean isTerminated() {
+        return !terminationReason.isEmpty();
+    }
+
+    /** Waits for the process to exit, and returns how to settle its message, as the last path segment with a query. */
+    String awaitOutcome() throws InterruptedException {
+        try (OutputStream stdin = process.getOutputStream()) {
+            stdin.write(message.bytes());
+        } catch (IOException e) {
+            // The process did not read all of its input.
+        }
+        int code = process.waitFor();
+        do {
+            stdoutCopier.join(4 * DRAIN_MILLIS); // its background processes may keep stdout and stderr open
+        } while (printing);
+        stderrCopier.join(DRAIN_MILLIS);
+        if (stdoutClosed) {
+            return "release";
+        }
+        if (code == 0) {
+            return "ack";
+        }
+        String stderrTail = stderrTail();
+        if (code == REJECTED) {
+            return "reject" + (stderrTail.isEmpty() ? "" : "?reason=" + ClusterClient.encoded(stderrTail));
+        }
+        String cause = terminationReason.isEmpty()
+                ? code > 128 ? "killed by signal " + (code - 128) : "exit code " + code
+                : terminationReason;
+        String error = stderrTail.isEmpty() ? cause : cause + ": " + stderrTail;
+        execFailure = EXEC_FAILURE_CODES.contains(code) ? error : "";
+        return "nack?error=" + ClusterClient.encoded(error) + (redeliverNow ? "&delay=0" : "");
+    }
+
+    /**
+     * Copies the process's stdout to a pipe. If the reader has closed that pipe, the process gets SIGPIPE, as in any
+     * pipeline.
+     */
+    private void copyStdout() {
+        byte[] buffer = new byte[64 << 10];
+        var out = new FileOutputStream(FileDescriptor.out);
+        try (InputStream stdout = process.getInputStream()) {
+            for (int count = stdout.read(buffer); count >= 0; count = stdout.read(buffer)) {
+                printing = true;
+                stdoutClosed = !tryWrite(out, buffer, count);
+                printing = false;
+                if (stdoutClosed) {
+                    return;
+                }
+            }
+        } catch (IOException e) {
+            // The process has exited.
+        }
+    }
+
+    private static boolean tryWrite(OutputStream out, byte[] buffer, int count) {
+        try {
+            out.write(buffer, 0, count);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Copies the process's stderr and keeps its tail. */
+    private void copyStderr() {
+        byte[] buffer = new byte[4_096];
+        try (InputStream stderr = process.getErrorStream()) {
+            for (int count = stderr.read(buffer); count >= 0; count = stderr.read(buffer)) {
+                System.err.write(buffer, 0, count);
+                System.err.flush();
+                appendToTail(buffer, count);
+            }
+        } catch (IOException e) {
+            // The process has exited.
+        }
+    }
+
+    private synchronized void appendToTail(byte[] bytes, int count) {
+        for (int i = Math.max(0, count - MAX_ERROR_BYTES); i < count; i++) {
+            tail[(int) (written++ % MAX_ERROR_BYTES)] = bytes[i];
+        }
+    }
+
+    private synchronized String stderrTail() {
+        var stderrTail = new ByteArrayOutputStream();
+        int next = (int) (written % MAX_ERROR_BYTES);
+        if (written >= MAX_ERROR_BYTES) {
+            stderrTail.write(tail, next, MAX_ERROR_BYTES - next);
+        }
+        stderrTail.write(tail, 0, next);
+        String text = stderrTail.toString(StandardCharsets.UTF_8).strip();
+        return text.startsWith("\uFFFD")
+                ? text.replaceFirst("^\uFFFD+", "")
+                : text; // drop a character that the truncation split
+    }
+}

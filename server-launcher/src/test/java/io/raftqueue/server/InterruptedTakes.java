@@ -1,0 +1,223 @@
+package io.raftqueue.server;
+
+import io.raftqueue.simulation.FifoChecker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Explains missing and late messages by takes that were interrupted. It is unknown whether an interrupted take removed
+ * a message. Each may have removed one, but only the one at the head of the queue while the take was in flight. So
+ * every acknowledged message that was never delivered needs its own interrupted take, which started before any later
+ * message was delivered and not long before the earlier messages were requested. The same holds for a message delivered
+ * late: the node removed it in order for a caller who was told that the outcome is unknown, and gave it to the next
+ * caller.
+ *
+ * <p>A caller that abandoned its take and was told that nothing was removed loses no message. A message taken on its
+ * behalf goes to another caller or back to its old position, so it may be delivered late and is invisible in the
+ * meantime. If the caller's process is killed before that confirmation, the message may be lost with it, and the take
+ * counts as interrupted.
+ */
+public final class InterruptedTakes {
+    /** Time within which even a busy machine requeues a message taken for an abandoned call. */
+    private static final long REQUEUE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private record Interval(long from, long to) {}
+
+    private record Taken(long number, Interval take) {}
+
+    private final Map<Long, Interval> sends = new HashMap<>();
+    private final Map<Long, Interval> takes = new HashMap<>();
+    /** Deliveries in the order they were recorded, including duplicates. */
+    private final List<Taken> deliveries = new ArrayList<>();
+
+    private final List<Long> interrupted = new ArrayList<>();
+    private final List<Interval> abandoned = new ArrayList<>();
+    private final List<Interval> empties = new ArrayList<>();
+    private final long appendWindowNanos;
+
+    /**
+     * @param appendWindow how long after a call a node may still append it: its timeout plus a margin for the clock
+     */
+    public InterruptedTakes(Duration appendWindow) {
+        this.appendWindowNanos = appendWindow.toNanos();
+    }
+
+    public void recordSent(long number, long called, long returned) {
+        sends.put(number, new Interval(called, returned));
+    }
+
+    public void recordTaken(long number, long called, long returned) {
+        var take = new Interval(called, returned);
+        takes.put(number, take);
+        deliveries.add(new Taken(number, take));
+    }
+
+    public void recordInterrupted(long called) {
+        interrupted.add(called);
+    }
+
+    /** Records a take that was cancelled or rejected as not applied. */
+    public void recordAbandoned(long called, long returned) {
+        abandoned.add(new Interval(called, returned + REQUEUE_NANOS));
+    }
+
+    public void recordEmpty(long called, long returned) {
+        empties.add(new Interval(called, returned));
+    }
+
+    public int count() {
+        return interrupted.size();
+    }
+
+    public int missing() {
+        return (int) sends.keySet().stream()
+                .filter(number -> !takes.containsKey(number))
+                .count();
+    }
+
+    /** Returns the acknowledged messages that were never delivered and that no interrupted take can have removed. */
+    public List<Long> unexplained() {
+        Map<Long, Long> explained = explained();
+        return sends.keySet().stream()
+                .filter(number -> !takes.containsKey(number) && !explained.containsKey(number))
+                .sorted()
+                .toList();
+    }
+
+    /**
+     * Returns the violations in a history whose queue was drained at the end. Reports the takes to the checker, which
+     * has already recorded everything else, and adds the losses that merely counting interrupted takes would miss.
+     */
+    public List<String> violations(FifoChecker history) {
+        reportTo(history, explained(true));
+        List<String> violations = new ArrayList<>(history.violations());
+        if (!unexplained().isEmpty()) {
+            violations.add("lost: " + this);
+        }
+        return violations;
+    }
+
+    /** Returns the violations in a history whose queue was not drained, so undelivered messages prove nothing. */
+    public List<String> violationsWithoutDrain(FifoChecker history) {
+        reportTo(history, explained(false));
+        for (int i = missing(); i > 0; i--) {
+            history.maybeTaken();
+        }
+        return history.violations();
+    }
+
+    /**
+     * Reports the takes to the checker. A message that an interrupted take removed and a later caller received left the
+     * queue during the interrupted take.
+     */
+    private void reportTo(FifoChecker history, Map<Long, Long> removedBy) {
+        for (Taken taken : deliveries) {
+            Interval take = taken.take();
+            history.taken(taken.number(), removedBy.getOrDefault(taken.number(), take.from()), take.to());
+        }
+        var lastEnd = new TreeMap<Long, Long>();
+        abandoned.stream()
+                .sorted(Comparator.comparingLong(Interval::from))
+                .forEach(i -> lastEnd.put(
+                        i.from(),
+                        Math.max(
+                                i.to(),
+                                lastEnd.isEmpty() ? i.to() : lastEnd.lastEntry().getValue())));
+        for (Interval empty : empties) {
+            Map.Entry<Long, Long> before = lastEnd.floorEntry(empty.to());
+            if (before == null || before.getValue() < empty.from()) {
+                history.foundEmpty(empty.from(), empty.to());
+            }
+        }
+    }
+
+    /** Maps each missing or late message to the interrupted or abandoned call that may have removed it. */
+    public Map<Long, Long> explained() {
+        return explained(true);
+    }
+
+    private Map<Long, Long> explained(boolean alsoMissing) {
+        Set<Long> late = late();
+        var windows = new TreeMap<Long, Interval>();
+        sends.forEach((number, send) -> {
+            if ((alsoMissing && !takes.containsKey(number)) || late.contains(number)) {
+                windows.put(number, window(send, late));
+            }
+        });
+        var explained = new HashMap<Long, Long>();
+        explain(abandoned.stream().map(Interval::from).toList(), late, windows, explained);
+        explain(interrupted, sends.keySet(), windows, explained);
+        return explained;
+    }
+
+    /** Matches each call to at most one of these messages. */
+    private static void explain(
+            List<Long> calls, Set<Long> messages, Map<Long, Interval> windows, Map<Long, Long> explained) {
+        for (long call : calls.stream().sorted().toList()) {
+            windows.entrySet().stream()
+                    .filter(e -> messages.contains(e.getKey())
+                            && e.getValue().from() <= call
+                            && call <= e.getValue().to())
+                    .min(Comparator.comparingLong(e -> e.getValue().to()))
+                    .ifPresent(e -> {
+                        explained.put(e.getKey(), call);
+                        windows.remove(e.getKey());
+                    });
+        }
+    }
+
+    /** Returns the messages whose take started after a later message had already been delivered. */
+    private Set<Long> late() {
+        var deliveredAfter = new TreeMap<Long, Long>();
+        sends.entrySet().stream()
+                .filter(e -> takes.containsKey(e.getKey()))
+                .sorted(Comparator.comparingLong(
+                        (Map.Entry<Long, Interval> e) -> -e.getValue().from()))
+                .forEach(e -> deliveredAfter.put(
+                        e.getValue().from(),
+                        Math.min(
+                                takes.get(e.getKey()).to(),
+                                deliveredAfter.isEmpty()
+                                        ? Long.MAX_VALUE
+                                        : deliveredAfter.firstEntry().getValue())));
+        return takes.entrySet().stream()
+                .filter(take -> {
+                    Interval send = sends.get(take.getKey());
+                    Map.Entry<Long, Long> later = send == null ? null : deliveredAfter.higherEntry(send.to());
+                    return later != null && later.getValue() < take.getValue().from();
+                })
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the interval in which the take that removed this message must have been called. */
+    private Interval window(Interval send, Set<Long> late) {
+        long from = send.from();
+        long to = Long.MAX_VALUE;
+        for (Map.Entry<Long, Interval> other : sends.entrySet()) {
+            Interval take = late.contains(other.getKey()) ? null : takes.get(other.getKey());
+            if (take != null && other.getValue().to() < send.from()) {
+                from = Math.max(from, take.from());
+            }
+            if (take != null && other.getValue().from() > send.to()) {
+                to = Math.min(to, take.to());
+            }
+        }
+        return new Interval(from - appendWindowNanos, to);
+    }
+
+    @Override
+    public String toString() {
+        return ("%d acknowledged but not delivered, %d late; %d interrupted takes, each of which may explain one;"
+                        + " unexplained: %s")
+                .formatted(missing(), late().size(), count(), unexplained());
+    }
+}

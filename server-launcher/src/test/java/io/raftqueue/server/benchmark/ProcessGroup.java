@@ -1,0 +1,39 @@
+package io.raftqueue.server.benchmark;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A group of processes that are killed together with their children. Each logs to a file named after it. */
+final class ProcessGroup implements AutoCloseable {
+    private final Path directory;
+    private final List<Process> started = new ArrayList<>();
+
+    ProcessGroup(Path directory) throws IOException {
+        this.directory = Files.createDirectories(directory);
+    }
+
+    Process start(String name, Map<String, String> environment, String... command) throws IOException {
+        var builder = new ProcessBuilder(command)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve(name + ".log").toFile());
+        builder.environment().putAll(environment);
+        Process process = builder.start();
+        started.add(process);
+        return process;
+    }
+
+    @Override
+    public void close() {
+        List<ProcessHandle> all = started.stream()
+                .flatMap(process -> Stream.concat(Stream.of(process.toHandle()), process.descendants()))
+                .toList();
+        all.forEach(ProcessHandle::destroyForcibly);
+        started.forEach(process -> process.onExit().join());
+    }
+}

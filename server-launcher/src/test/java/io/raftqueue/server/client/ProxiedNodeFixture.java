@@ -1,0 +1,188 @@
+package io.raftqueue.server.client;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.text.HostPort;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+
+/** A node behind a proxy that injects faults into the raw bytes of requests and responses. */
+@Timeout(60)
+public abstract class ProxiedNodeFixture {
+    private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
+
+    static RaftNode node;
+    private static HttpAdapter http;
+
+    protected final String name = "q" + UUID.randomUUID();
+    public final RaftQueue<String> queue = node.queue(name, PayloadCodec.string());
+
+    private record PlannedFault(Predicate<String> request, Fault fault) {}
+
+    private final List<PlannedFault> planned = new CopyOnWriteArrayList<>();
+    private ServerSocket proxy;
+
+    /** Takes a complete request, and returns the bytes that the client receives before the connection closes. */
+    interface Fault {
+        String respond(String request) throws Exception;
+    }
+
+    @BeforeAll
+    static void start() throws InterruptedException {
+        node = RaftNode.temporary();
+        node.awaitReady(Duration.ofSeconds(30));
+        http = HttpAdapter.builder(node).address("127.0.0.1:0").start();
+    }
+
+    @AfterAll
+    static void stop() {
+        http.close();
+        node.close();
+    }
+
+    @BeforeEach
+    void startProxy() throws IOException {
+        proxy = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+        var thread = new Thread(this::serve, "proxy");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @AfterEach
+    void stopProxy() throws IOException {
+        proxy.close();
+    }
+
+    private void serve() {
+        while (!proxy.isClosed()) {
+            try (Socket client = proxy.accept()) {
+                String request = request(new BufferedInputStream(client.getInputStream()));
+                Fault fault = ProxiedNodeFixture::forward;
+                for (PlannedFault candidate : planned) {
+                    if (candidate.request().test(request)) {
+                        planned.remove(candidate);
+                        fault = candidate.fault();
+                        break;
+                    }
+                }
+                client.getOutputStream().write(fault.respond(request).getBytes(ISO_8859_1));
+            } catch (Exception e) {
+                // the client sees the connection close
+            }
+        }
+    }
+
+    private static String request(InputStream in) throws IOException {
+        var head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            int next = in.read();
+            if (next < 0) {
+                throw new EOFException();
+            }
+            head.append((char) next);
+        }
+        Matcher length = LENGTH.matcher(head);
+        byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+        return head.insert(head.indexOf("\r\n"), "\r\nConnection: close") + new String(body, ISO_8859_1);
+    }
+
+    /** Applies these faults to the next matching requests, one each. All other requests are forwarded. */
+    void injectFaults(Predicate<String> request, Fault... faults) {
+        for (Fault fault : faults) {
+            planned.add(new PlannedFault(request, fault));
+        }
+    }
+
+    /** Matches requests that contain the text. */
+    static Predicate<String> containing(String text) {
+        return request -> request.contains(text);
+    }
+
+    static String forward(String request) throws IOException {
+        return exchange(request, false);
+    }
+
+    /** Forwards the request, then closes the connection without a response. */
+    static String dropResponse(String request) throws IOException {
+        forward(request);
+        return "";
+    }
+
+    /** Forwards all but the last bytes of the body, then closes the connection to the node. */
+    static String truncateRequest(String request) throws IOException {
+        return exchange(request.substring(0, request.length() - 3), true);
+    }
+
+    /** Returns a response generated by the proxy itself. */
+    static String proxyResponse(int status, String body) {
+        return "HTTP/1.1 " + status + " X\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    static int status(String response) {
+        return Integer.parseInt(response.substring(9, 12));
+    }
+
+    private static String exchange(String request, boolean halfClose) throws IOException {
+        HostPort upstream = HostPort.parse(http.address(), HostPort.Use.CONNECT);
+        try (var socket = new Socket(upstream.host(), upstream.port())) {
+            socket.getOutputStream().write(request.getBytes(ISO_8859_1));
+            if (halfClose) {
+                socket.shutdownOutput();
+            }
+            return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+        }
+    }
+
+    protected HostPort address() {
+        return new HostPort("127.0.0.1", proxy.getLocalPort());
+    }
+
+    CommandRun run(String... arguments) {
+        return CommandRun.queue(Map.of(ServerOptions.SERVER, address().toString(), "HOME", "/nonexistent"), arguments);
+    }
+
+    CommandRun runWithStdin(List<String> lines, String... arguments) {
+        InputStream originalStdin = System.in;
+        System.setIn(new ByteArrayInputStream((String.join("\n", lines) + "\n").getBytes(UTF_8)));
+        try {
+            return run(arguments);
+        } finally {
+            System.setIn(originalStdin);
+        }
+    }
+
+    /** Returns {@code count} JSON lines: 1000000, 1000001, … */
+    static List<String> numbers(int count) {
+        return IntStream.range(0, count).mapToObj(i -> "" + (1_000_000 + i)).toList();
+    }
+
+    List<String> stored() {
+        return queue.browse(Integer.MAX_VALUE).stream().map(Message::payload).toList();
+    }
+}
