@@ -133,7 +133,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
         leases.logIfDeadLettered(this, settlement);
     }
 
-    /** Fails with a {@link StaleDeliveryException} if the delivery is stale. Completes on the backend's threads. */
+    /** Fails with a {@link io.raftqueue.StaleDeliveryException} if the delivery is stale. Completes on the backend's threads. */
     CompletableFuture<@Nullable Void> settleAsync(Settlement settlement) {
         return Calls.completeOn(
                 leases.settleLeased(List.of(this), settlement),

@@ -33,7 +33,7 @@ final class DeliveryRules {
     private final ChangeRuns runs;
     private final LongSupplier deadLetterCount;
 
-    /** See {@link Rules.Watermarks#maxExpirations}. */
+    /** See {@link Rules.Limits#maxExpirations}. */
     private final int limit;
 
     /** The number of messages that {@link #processDue} has changed; a run dropped together counts as one. */

@@ -41,7 +41,7 @@ public final class NodeClient {
         this(timeout, ClientCredentials.NONE);
     }
 
-    /** @throws CommandFailure if the CA cannot be used */
+    /** @throws io.raftqueue.server.client.terminal.CommandFailure if the CA cannot be used */
     public NodeClient(Duration timeout, ClientCredentials login) {
         this(new ConcurrentHashMap<>(), timeout, login.token(), login.context());
     }

@@ -80,7 +80,7 @@ public final class ServerOptions {
     /**
      * Returns a client for the configured cluster. Sends nothing yet.
      *
-     * @throws CommandFailure if an address is malformed, or a file cannot be read
+     * @throws io.raftqueue.server.client.terminal.CommandFailure if an address is malformed, or a file cannot be read
      */
     public ClusterClient connect() {
         return connect(null);

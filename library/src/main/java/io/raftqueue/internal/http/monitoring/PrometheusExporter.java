@@ -23,7 +23,7 @@ public final class PrometheusExporter {
      * Creates an exporter for one scrape.
      *
      * @param responses the number of responses of this server, by status
-     * @param insecureRequests see {@link AccessControl#insecureRequests}
+     * @param insecureRequests see {@code AccessControl.insecureRequests()}
      */
     public PrometheusExporter(
             NodeStatus status,

@@ -94,7 +94,7 @@ public final class SendCommand implements Callable<Integer> {
     /** Volatile because the handler of a second signal reads it without waiting for the batch in flight. */
     private volatile long lastStoredLine;
 
-    @GuardedBy("batchUnderWay")
+    @GuardedBy("batchLock")
     private boolean failed;
 
     @Override
