@@ -172,12 +172,12 @@ public final class Metric {
                         "This machine's clock, in seconds since 1970: correct it if it differs from the "
                                 + "other nodes' clocks",
                         status -> System.currentTimeMillis() / 1000.0));
-        Stream<Kind<NodeStatus>> figures = Stream.of(NodeFigure.values())
-                .map(figure -> node(
-                        figure.key(),
-                        figure.description(),
-                        status -> status.figures().getOrDefault(figure.key(), Double.NaN)));
-        return Stream.concat(state, figures).toList();
+        Stream<Kind<NodeStatus>> gauges = Stream.of(NodeFigure.values())
+                .map(gauge -> node(
+                        gauge.key(),
+                        gauge.description(),
+                        status -> status.figures().getOrDefault(gauge.key(), Double.NaN)));
+        return Stream.concat(state, gauges).toList();
     }
 
     /** Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. */

@@ -26,9 +26,9 @@ public interface NodeListener {
     default void queueFull(String queue) {}
 
     /**
-     * Called when the disk becomes nearly full or has free space again. {@code what} is a human-readable description.
+     * Called when the disk becomes nearly full or has free space again. {@code description} is a human-readable description.
      */
-    default void diskTrouble(String what) {}
+    default void diskTrouble(String description) {}
 
     /** Called when the node stops after a fatal error. All calls to the node now fail, and it should be closed. */
     default void failed(Throwable cause) {}

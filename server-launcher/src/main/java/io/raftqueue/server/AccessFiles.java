@@ -28,12 +28,12 @@ final class AccessFiles {
             String http = member.path("httpAddress").asText("");
             if (member.path("reachable").asBoolean() && !member.path("self").asBoolean() && !http.isEmpty()) {
                 try {
-                    NodeClient.Response answer = client.get(HostPort.parse(http, HostPort.Use.CONNECT), "/stats");
-                    if (answer.status() == 200) {
+                    NodeClient.Response response = client.get(HostPort.parse(http, HostPort.Use.CONNECT), "/stats");
+                    if (response.status() == 200) {
                         digests.put(
                                 member.path("id").asText(),
-                                answer.json().path(DIGEST).asText());
-                    } else if (answer.status() == 401 || answer.status() == 403) {
+                                response.json().path(DIGEST).asText());
+                    } else if (response.status() == 401 || response.status() == 403) {
                         digests.put(member.path("id").asText(), "refuses this token");
                     }
                 } catch (IOException | IllegalArgumentException e) {

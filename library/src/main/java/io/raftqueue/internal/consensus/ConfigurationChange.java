@@ -58,7 +58,7 @@ final class ConfigurationChange {
     private void checkValid() {
         if (!server.storage.hasSpaceFor(InternalEntryCodec.encode(next).length)) {
             throw new ConfigurationRejectedException(
-                    Reason.NO_ROOM, "the leader's disk is full: free some space first");
+                    Reason.DISK_FULL, "the leader's disk is full: free some space first");
         }
         Set<UUID> incarnations = new LinkedHashSet<>();
         Set<String> votingIds = new LinkedHashSet<>();

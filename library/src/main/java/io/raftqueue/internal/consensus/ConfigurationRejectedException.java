@@ -20,7 +20,7 @@ public final class ConfigurationRejectedException extends RuntimeException {
         /** The live voters would not form a quorum in the new configuration. */
         WOULD_LOSE_MAJORITY,
         /** The leader's disk is full. */
-        NO_ROOM
+        DISK_FULL
     }
 
     private final Reason reason;

@@ -88,7 +88,7 @@ final class Leadership {
         if (!proposals.flush()) {
             stepDownAndHandOver();
             throw new ConfigurationRejectedException(
-                    Reason.NO_ROOM, "the leader's disk is too full for earlier proposals");
+                    Reason.DISK_FULL, "the leader's disk is too full for earlier proposals");
         }
         return index;
     }

@@ -360,7 +360,7 @@ final class MembershipChanges {
             return null;
         } catch (ConfigurationRejectedException e) {
             return switch (e.reason()) {
-                case NOT_LEADER, NOT_YET_SERVING, CHANGE_RUNNING, NOT_CAUGHT_UP, NO_ROOM -> null;
+                case NOT_LEADER, NOT_YET_SERVING, CHANGE_RUNNING, NOT_CAUGHT_UP, DISK_FULL -> null;
                 case WOULD_LOSE_MAJORITY -> early ? null : conflict(e.getMessage());
                 case NOT_SINGLE_STEP, INVALID -> conflict(e.getMessage());
             };

@@ -324,10 +324,10 @@ final class Leases<T> implements WorkSource<T> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
-                        if (refused.why() == Result.Refusal.EXPIRES_FIRST) {
+                        if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
                             throw node.rejection(queue.name(), refused);
                         }
-                        throw refused.why() == Result.Refusal.KEY_REUSED
+                        throw refused.reason() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()
                                         + " was already acknowledged with different sends: only those were " + "sent")
                                 : new QueueFullException("message " + delivery.id() + " of queue " + queue.name()
@@ -387,7 +387,7 @@ final class Leases<T> implements WorkSource<T> {
             boolean anyAccessed = leased.stream()
                     .anyMatch(item ->
                             item.payloadAccessed); // releasing them all would let the caller lease them again in a
-                                                   // tight loop
+            // tight loop
             List<LeasedMessage<T>> unsettled =
                     leased.stream().filter(item -> !item.settled).toList();
             try {

@@ -133,8 +133,8 @@ final class ListenerRelay implements NodeListener {
     }
 
     @Override
-    public void diskTrouble(String what) {
-        dispatch(listener -> listener.diskTrouble(what));
+    public void diskTrouble(String description) {
+        dispatch(listener -> listener.diskTrouble(description));
     }
 
     @Override

@@ -530,7 +530,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
         }
         int number = refused.at() + 1;
-        return switch (refused.why()) {
+        return switch (refused.reason()) {
             case QUEUE_FULL -> queueFull(queue);
             case TOO_MANY_QUEUES ->
                 new QueueFullException("queue " + queue + " was not created: there are "
@@ -547,7 +547,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
             case NO_SUCH_QUEUE, LEASED, NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new IllegalStateException(
-                        "the caller must handle " + refused.why() + " of queue " + queue + " itself");
+                        "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
         };
     }
 

@@ -275,11 +275,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         if (!(result instanceof Result.Refused refused)) {
             return result;
         }
-        return switch (refused.why()) {
+        return switch (refused.reason()) {
             case NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
                 throw new RefusedRequest(
                         RefusedRequest.Reason.SESSION_OVER,
-                        (refused.why() == Result.Refusal.NO_SUCH_SESSION
+                        (refused.reason() == Result.Refusal.NO_SUCH_SESSION
                                         ? "the session did not start with number 1, or has expired"
                                         : "the session has moved on, or the result for this number is no "
                                                 + "longer cached")

@@ -36,7 +36,7 @@ final class SettingsChange {
                     if (result instanceof Result.Configured) {
                         return null;
                     } else if (result instanceof Result.Refused refused
-                            && refused.why() == Result.Refusal.EXPIRES_FIRST) {
+                            && refused.reason() == Result.Refusal.EXPIRES_FIRST) {
                         throw expiresBeforeDelivery(); // caused by a concurrent change
                     }
                     throw node.rejection(queue, result);

@@ -149,7 +149,7 @@ final class Backlog {
             } else {
                 long fitting = bucket.countFitting(remaining);
                 count += fitting;
-                remaining -= fitting * bucket.largest;
+                remaining -= fitting * bucket.maxMessageBytes;
                 if (fitting < bucket.count) {
                     break;
                 }
@@ -234,12 +234,12 @@ final class Backlog {
     void upgradeToLevel5() {
         bucketSize = 0;
         for (BacklogBucket bucket : buckets) {
-            bucket.largest = bucket.bytes;
+            bucket.maxMessageBytes = bucket.bytes;
         }
         BacklogBucket head = buckets.peekFirst();
         if (head != null) {
             head.partial = true;
-            head.largest = Long.MAX_VALUE;
+            head.maxMessageBytes = Long.MAX_VALUE;
         }
     }
 
@@ -255,7 +255,7 @@ final class Backlog {
             out.putVarint(bucket.count);
             out.putVarint(bucket.bytes);
             if (bucketSize == 0 && bucket.sizesDiffer()) {
-                out.putVarint(bucket.largest);
+                out.putVarint(bucket.maxMessageBytes);
             }
             out.putSigned(bucket.sentAt - previous);
             previous = bucket.sentAt;
@@ -282,7 +282,7 @@ final class Backlog {
             var bucket = new BacklogBucket(count, size, 0);
             bucket.partial = i == 0 && level > 1 && form == 1;
             if (level > 1 && bucket.sizesDiffer()) {
-                bucket.largest = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
+                bucket.maxMessageBytes = in.getVarint(0, Long.MAX_VALUE, "largest message of a bucket");
             }
             previous += in.getSigned();
             bucket.sentAt = previous;

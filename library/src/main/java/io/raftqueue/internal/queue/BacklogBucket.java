@@ -9,7 +9,7 @@ final class BacklogBucket {
     long bytes;
 
     /** The size of the largest message; not stored at level 1. */
-    long largest;
+    long maxMessageBytes;
 
     /** The send time of the first message. */
     long sentAt;
@@ -23,25 +23,25 @@ final class BacklogBucket {
     BacklogBucket(long count, long bytes, long sentAt) {
         this.count = count;
         this.bytes = bytes;
-        this.largest = bytes;
+        this.maxMessageBytes = bytes;
         this.sentAt = sentAt;
     }
 
-    /** Whether {@link #largest} cannot be derived from {@link #bytes}. */
+    /** Whether {@link #maxMessageBytes} cannot be derived from {@link #bytes}. */
     boolean sizesDiffer() {
         return count > 1 || partial;
     }
 
     /** Returns how many messages are guaranteed to fit in {@code maxBytes}, counting each as the largest. */
     long countFitting(long maxBytes) {
-        return largest == 0 ? count : Math.min(count, maxBytes / largest);
+        return maxMessageBytes == 0 ? count : Math.min(count, maxBytes / maxMessageBytes);
     }
 
     /** Merges the next bucket into this one. */
     void merge(BacklogBucket next) {
         count += next.count;
         bytes += next.bytes;
-        largest = Math.max(largest, next.largest);
+        maxMessageBytes = Math.max(maxMessageBytes, next.maxMessageBytes);
         holes += next.holes;
     }
 
@@ -65,7 +65,7 @@ final class BacklogBucket {
     void removeLeavingHoles(long messages) {
         bytes -= share(bytes, messages, count - holes);
         holes += messages;
-        largest = holes == count ? 0 : largest;
+        maxMessageBytes = holes == count ? 0 : maxMessageBytes;
     }
 
     /** Returns {@code total * count / of} without overflow. */

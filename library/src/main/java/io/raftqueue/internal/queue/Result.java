@@ -83,9 +83,9 @@ public sealed interface Result {
      *
      * @param at the zero-based position of the offending message, or -1 if no particular one of several is at fault
      */
-    record Refused(Refusal why, int at) implements Result {
-        public Refused(Refusal why) {
-            this(why, -1);
+    record Refused(Refusal reason, int at) implements Result {
+        public Refused(Refusal reason) {
+            this(reason, -1);
         }
     }
 

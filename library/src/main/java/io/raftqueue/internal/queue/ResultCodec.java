@@ -47,7 +47,7 @@ public final class ResultCodec {
                     in -> new Result.Deleted(in.getFlag()))
             .add(
                     Result.Refused.class,
-                    (refused, out) -> out.putByte(refused.why().number()),
+                    (refused, out) -> out.putByte(refused.reason().number()),
                     in -> new Result.Refused(Result.Refusal.read(in)))
             .add(
                     Result.Taken.class,
@@ -94,7 +94,7 @@ public final class ResultCodec {
             .add(Result.SentEach.class, ResultCodec::writeSentEach, ResultCodec::readSentEach)
             .add(
                     Result.Refused.class,
-                    (refused, out) -> out.putByte(refused.why().number()).putVarint(refused.at()),
+                    (refused, out) -> out.putByte(refused.reason().number()).putVarint(refused.at()),
                     in -> new Result.Refused(Result.Refusal.read(in), in.getSmallNumber("position of a message")));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */

@@ -24,21 +24,21 @@ final class QueueStatsCache {
     /**
      * @param requestedAt the {@link System#nanoTime()} of the request
      */
-    private record CachedStats(@Nullable ReplicatedQueueStats figures, long requestedAt) {}
+    private record CachedStats(@Nullable ReplicatedQueueStats stats, long requestedAt) {}
 
     private final Map<String, CachedStats> cache = new ConcurrentHashMap<>();
 
     final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
     @Nullable
-    ReplicatedQueueStats figures(String queue) {
+    ReplicatedQueueStats stats(String queue) {
         CachedStats last = cache.get(queue);
-        return last == null ? null : last.figures();
+        return last == null ? null : last.stats();
     }
 
     List<ReplicatedQueueStats> all() {
         return cache.values().stream()
-                .map(CachedStats::figures)
+                .map(CachedStats::stats)
                 .filter(Objects::nonNull)
                 .toList();
     }
@@ -59,14 +59,14 @@ final class QueueStatsCache {
 
     /** Caches the stats in a response, and notifies the listeners of queues that have more messages than before. */
     void update(ServerReply reply) {
-        reply.response().queues().forEach((queue, figures) -> {
-            CachedStats next = new CachedStats(figures, reply.requestedAt());
+        reply.response().queues().forEach((queue, stats) -> {
+            CachedStats next = new CachedStats(stats, reply.requestedAt());
             CachedStats[] before = new CachedStats[1];
             cache.compute(queue, (name, last) -> {
                 before[0] = last;
                 return last == null || next.requestedAt() - last.requestedAt() >= 0 ? next : last;
             });
-            if (figures != null && figures.hasMoreAvailableThan(before[0] == null ? null : before[0].figures())) {
+            if (stats != null && stats.hasMoreAvailableThan(before[0] == null ? null : before[0].stats())) {
                 notifyListeners(queue);
             }
         });
@@ -80,9 +80,9 @@ final class QueueStatsCache {
      * behind another.
      */
     void onArrival(ServerReply reply) {
-        reply.response().queues().forEach((queue, figures) -> {
-            if (figures != null && figures.available(false) > 0) {
-                cache.put(queue, new CachedStats(figures, reply.requestedAt()));
+        reply.response().queues().forEach((queue, stats) -> {
+            if (stats != null && stats.available(false) > 0) {
+                cache.put(queue, new CachedStats(stats, reply.requestedAt()));
             }
             notifyListeners(queue);
         });

@@ -99,7 +99,7 @@ public final class RemoteReplica implements QueueBackend {
         timer.setRemoveOnCancelPolicy(true);
         this.calls = new OpenCalls(name, heap);
         this.servers = new Servers("raftqueue-" + name, servers, tls, token, timer);
-        this.requests = new RequestSender(this.servers, lifecycle, queues::figures, reply -> {
+        this.requests = new RequestSender(this.servers, lifecycle, queues::stats, reply -> {
             bodies.received(reply.response());
             onResponse(reply);
         });
@@ -194,7 +194,7 @@ public final class RemoteReplica implements QueueBackend {
         if (queues.isOlder(queue, System.nanoTime() - MAX_STATS_AGE_NANOS)) {
             refresh(queue);
         }
-        return queues.figures(queue);
+        return queues.stats(queue);
     }
 
     @Override
@@ -239,9 +239,9 @@ public final class RemoteReplica implements QueueBackend {
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         if (limit == 0) {
-            ReplicatedQueueStats figures = queues.figures(queue);
+            ReplicatedQueueStats stats = queues.stats(queue);
             return CompletableFuture.completedFuture(
-                    new Messages(figures == null ? 0 : figures.uid(), List.of(), 0, Map.of()));
+                    new Messages(stats == null ? 0 : stats.uid(), List.of(), 0, Map.of()));
         }
         return sendReadOnly(new ClientRequest.Browse(queue, states, fromId, limit), deadline.toNanos())
                 .thenApply(reply -> {

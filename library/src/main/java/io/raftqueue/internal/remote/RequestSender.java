@@ -320,7 +320,7 @@ final class RequestSender {
     /** Returns whether the state machine has expired the session, and so rejects all its commands. */
     private static boolean isSessionExpired(ServerReply reply) {
         for (Result result : reply.response().results()) {
-            if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.NO_SUCH_SESSION) {
+            if (result instanceof Result.Refused refused && refused.reason() == Result.Refusal.NO_SUCH_SESSION) {
                 return true;
             }
         }
@@ -337,13 +337,13 @@ final class RequestSender {
             } else if (result == null) {
                 call.fail(new IllegalStateException("a server omitted a result"));
             } else if (result instanceof Result.Refused refused
-                    && (refused.why() == Result.Refusal.NO_SUCH_SESSION
-                            || refused.why() == Result.Refusal.REQUEST_OVER)) {
+                    && (refused.reason() == Result.Refusal.NO_SUCH_SESSION
+                            || refused.reason() == Result.Refusal.REQUEST_OVER)) {
                 fail(
                         call,
                         new OutcomeUnknownException("outcome unknown: it was sent " + reply.attempts()
                                 + " times, and the cluster no longer has its result; it may have been " + "applied"));
-            } else if (result instanceof Result.Refused refused && refused.why() == Result.Refusal.PASSED_OVER) {
+            } else if (result instanceof Result.Refused refused && refused.reason() == Result.Refusal.PASSED_OVER) {
                 call.fail(ClientService.skippedException());
             } else if (!call.caller.complete(result)) {
                 call.completeLate(result);

@@ -99,11 +99,11 @@ final class WaitingClients {
         }
         List<Waiter> next = new ArrayList<>(1);
         synchronized (waitQueue) {
-            ReplicatedQueueStats figures = waitQueue.waiting.isEmpty() ? null : backend.queueStats(queue);
+            ReplicatedQueueStats stats = waitQueue.waiting.isEmpty() ? null : backend.queueStats(queue);
             Iterator<Waiter> waiting = waitQueue.waiting.iterator();
-            while (figures != null && waiting.hasNext()) {
+            while (stats != null && waiting.hasNext()) {
                 Waiter first = waiting.next();
-                if (figures.available(first.leases) <= waitQueue.woken) {
+                if (stats.available(first.leases) <= waitQueue.woken) {
                     break;
                 }
                 waiting.remove();

@@ -180,7 +180,7 @@ final class DurabilityScenarios {
         try {
             leader.consensus.changeConfiguration(next, false, leader.now());
         } catch (ConfigurationRejectedException refused) {
-            assertThat(refused.reason()).isIn(Reason.NO_ROOM, Reason.NOT_LEADER);
+            assertThat(refused.reason()).isIn(Reason.DISK_FULL, Reason.NOT_LEADER);
         }
     }
 

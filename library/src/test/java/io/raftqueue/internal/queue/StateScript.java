@@ -307,7 +307,7 @@ final class StateScript implements Changes {
         } else if (result instanceof Result.Deleted deleted) {
             return deleted.existed() ? "deleted" : "nothing to delete";
         } else if (result instanceof Result.Refused refused) {
-            return "refused " + refused.why() + (refused.at() < 0 ? "" : " of message " + (refused.at() + 1));
+            return "refused " + refused.reason() + (refused.at() < 0 ? "" : " of message " + (refused.at() + 1));
         }
         throw new IllegalStateException("unexpected " + result);
     }

@@ -181,7 +181,7 @@ final class NodeClients {
     private static int found(Result take) {
         return take instanceof Result.Taken t
                 ? t.count()
-                : take instanceof Result.Refused r && r.why() == Result.Refusal.NO_SUCH_QUEUE ? 0 : -1;
+                : take instanceof Result.Refused r && r.reason() == Result.Refusal.NO_SUCH_QUEUE ? 0 : -1;
     }
 
     private static boolean isGone(SimulatedCall c, Result.Taken t) {

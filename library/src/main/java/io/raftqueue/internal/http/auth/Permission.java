@@ -17,7 +17,7 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue) {
         /** All queues, because the request is about the node as a whole. */
         ALL_QUEUES,
         /** At least one queue: the response omits the others. */
-        SOME_QUEUE,
+        ANY_QUEUE,
         /** The queue named by the second segment of the path. */
         QUEUE_IN_PATH,
         /** One fixed queue. */
@@ -34,8 +34,8 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue) {
         return new Permission(role, Scope.ALL_QUEUES, "");
     }
 
-    public static Permission onSomeQueue(ClientRole role) {
-        return new Permission(role, Scope.SOME_QUEUE, "");
+    public static Permission onAnyQueue(ClientRole role) {
+        return new Permission(role, Scope.ANY_QUEUE, "");
     }
 
     public static Permission onQueueInPath(ClientRole role) {

@@ -75,7 +75,7 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
             case ANY_CLIENT -> {}
             case QUEUE_IN_PATH -> check(role, uri.path().get(1));
             case NAMED_QUEUE -> check(role, permission.queue());
-            case SOME_QUEUE -> {
+            case ANY_QUEUE -> {
                 if (!client.maySomewhere(role)) {
                     throw forbidden(role, "some queue");
                 }

@@ -144,7 +144,7 @@ public final class Json {
     }
 
     /** Explains why the bytes are not {@linkplain #isReadable readable}. */
-    public static String whyUnreadable(byte[] bytes) {
+    public static String unreadableReason(byte[] bytes) {
         try (JsonParser parser = parser(bytes)) {
             if (parser.nextToken() == null) {
                 return "it is empty";

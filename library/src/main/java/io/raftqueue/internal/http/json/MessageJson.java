@@ -165,7 +165,7 @@ public final class MessageJson {
     public static Map<String, byte[]> members(byte[] body) throws IOException {
         byte[] json = Json.compact(body);
         if (json == null) {
-            throw new IOException(Json.whyUnreadable(body));
+            throw new IOException(Json.unreadableReason(body));
         }
         return membersOfCompact(json);
     }

@@ -49,7 +49,7 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     static BatchJson of(byte[] body) {
         try {
             if (!Json.isJson(body)) {
-                throw new IOException(Json.whyUnreadable(body));
+                throw new IOException(Json.unreadableReason(body));
             }
             Json.compactInPlace(body);
             return body[0] == '[' ? new BatchJson(body, 1, true) : new BatchJson(body, elements(body), false);

@@ -55,7 +55,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     static final long MAX_RESPONSE_BYTES = 4 << 20;
 
     void addTo(RestRoutes routes) {
-        routes.read("/queues", Permission.onSomeQueue(BROWSE), this::list);
+        routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
         routes.read("/queues/{}", Permission.onQueueInPath(BROWSE), this::show);
         routes.on("PUT", "/queues/{}", Permission.onQueueInPath(ADMIN), this::configure);
         routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(ADMIN), this::delete);

@@ -28,7 +28,7 @@ record ReadAsHeader(String kind, @Nullable String note) {
         MessageJson.Form form = MessageJson.Form.of(contentType, body);
         String note = null;
         if (form == MessageJson.Form.BYTES && MessageJson.isJson(contentType)) {
-            note = "delivered as payloadBase64, because " + Json.whyUnreadable(body);
+            note = "delivered as payloadBase64, because " + Json.unreadableReason(body);
         } else if (form == MessageJson.Form.JSON && JsonSanitizer.sanitize(body) != body) {
             note = "it has an unpaired surrogate, as in truncated text: payload has U+FFFD in its place, and "
                     + "payloadBase64 has the body as it was sent";

@@ -52,7 +52,7 @@ record WebUiRoutes(Overview overview) {
                 Route.Trait.CROSS_SITE);
         routes.read(
                 "/overview",
-                Permission.onSomeQueue(BROWSE),
+                Permission.onAnyQueue(BROWSE),
                 call -> CompletableFuture.completedFuture(
                         compress(call, overview.respond(call.uri(), call.principal()))));
     }

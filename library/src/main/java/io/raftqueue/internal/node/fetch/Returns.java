@@ -153,8 +153,8 @@ final class Returns {
         if (backend.formatLevel() >= putBack.level()) {
             return putBack;
         }
-        ReplicatedQueueStats figures = backend.queueStats(queue);
-        return figures == null || figures.uid() != queueUid
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        return stats == null || stats.uid() != queueUid
                 ? null // deleted in the meantime
                 : new Command.SendAll(
                         queue, readable.stream().map(Returns::body).toList());

@@ -36,7 +36,7 @@ public final class DiskCapacityFallback {
      */
     static @Nullable RuntimeException rejection(boolean stores, Result.Refused result) {
         // A command with messages never has this result otherwise.
-        return stores && result.why() == Result.Refusal.NO_SUCH_QUEUE
+        return stores && result.reason() == Result.Refusal.NO_SUCH_QUEUE
                 ? new StorageFullException(
                         "not stored: the leader's disk has no space for a request of this size; takes still work;"
                                 + " free some space there and retry")
