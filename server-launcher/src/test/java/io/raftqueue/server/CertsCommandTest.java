@@ -6,6 +6,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.pages.Page;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.secrets.Trust;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.ByteArrayInputStream;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the output of {@code queue certs}, and that other programs accept the files it writes. */
 class CertsCommandTest {
@@ -73,6 +75,35 @@ class CertsCommandTest {
 
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(file("node02.pem")).exists();
+    }
+
+    /** Mail clients, web pages and spreadsheets add such characters, and 0.2.0 ignores them. */
+    @ParameterizedTest
+    @ValueSource(strings = {"\n> ", "\u00a0\n", "\n\u200b", ";\n"})
+    void charactersOutsideBase64AreIgnored(String lineEnd) throws Exception {
+        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        for (String name : List.of("ca.pem", "ca.key", "node01.pem")) {
+            Files.writeString(file(name), Files.readString(file(name)).replace("\n", lineEnd));
+        }
+
+        CommandResult result = certs("-cluster=shop", "node02=host2");
+
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
+    }
+
+    @Test
+    void blocksWithHeadersAndFurtherKeysAreIgnored() throws Exception {
+        assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
+        String withHeader = "-----BEGIN CERTIFICATE-----\nX-Note: removed\n-----END CERTIFICATE-----\n";
+        String unknownKey = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
+        Files.writeString(file("ca.pem"), withHeader + Files.readString(file("ca.pem")));
+        Files.writeString(file("ca.key"), Files.readString(file("ca.key")) + unknownKey);
+
+        CommandResult result = certs("-cluster=shop", "node02=host2");
+
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(Trust.contextFor(file("ca.pem"))).isNotNull();
     }
 
     private static boolean hasOpenssl() {

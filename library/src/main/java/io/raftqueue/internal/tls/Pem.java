@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -50,7 +51,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
                 throw new IllegalStateException(
                         file + " is truncated: it has a BEGIN " + type + " without its END; copy the file again");
             }
-            read(file, block, keys, certificates);
+            read(file, type, block.group(2), keys, certificates);
         }
         if (keys.isEmpty() && certificates.isEmpty() && !text.isBlank()) {
             throw new IllegalStateException(
@@ -61,28 +62,46 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
     }
 
     /**
-     * Reads the complete blocks with one label, such as {@code CERTIFICATE}, and ignores the rest of the file. For
-     * callers that have no use for the rest, which may be an encrypted key.
+     * Reads the certificates of a file and ignores the rest, which may be an encrypted key.
      *
-     * @throws IllegalStateException if one of these blocks is damaged
+     * @throws IllegalStateException if a certificate is damaged
      */
-    public static Pem select(String label, Path file) throws IOException {
+    public static List<X509Certificate> certificatesIn(Path file) throws IOException {
+        return select(file, "CERTIFICATE", Integer.MAX_VALUE).certificates();
+    }
+
+    /**
+     * Reads the first PKCS#8 key of a file and ignores the rest.
+     *
+     * @throws IllegalStateException if that key is damaged
+     */
+    public static Optional<PrivateKey> firstKeyIn(Path file) throws IOException {
+        return select(file, "PRIVATE KEY", 1).keys().stream().findFirst();
+    }
+
+    /**
+     * Reads the first blocks with a label. Lenient, as RFC 7468 recommends and the released commands are: it ignores
+     * characters outside Base64, and skips blocks that are incomplete or have headers.
+     */
+    private static Pem select(Path file, String label, int maxBlocks) throws IOException {
         var keys = new ArrayList<PrivateKey>();
         var certificates = new ArrayList<X509Certificate>();
         Matcher block = BLOCK.matcher(AsciiFile.text(Files.readAllBytes(file)));
-        while (block.find()) {
-            if (block.group(1).equals(label) && END.matcher(block.group()).find()) {
-                read(file, block, keys, certificates);
+        while (keys.size() + certificates.size() < maxBlocks && block.find()) {
+            String body = block.group(2);
+            if (block.group(1).equals(label) && END.matcher(block.group()).find() && !body.contains("-")) {
+                read(file, label, body.replaceAll("[^A-Za-z0-9+/=]", ""), keys, certificates);
             }
         }
         return new Pem(file, keys, certificates);
     }
 
-    private static void read(Path file, Matcher block, List<PrivateKey> keys, List<X509Certificate> certificates) {
+    private static void read(
+            Path file, String type, String body, List<PrivateKey> keys, List<X509Certificate> certificates) {
         try {
-            read(block.group(1), block.group(2), keys, certificates);
+            read(type, body, keys, certificates);
         } catch (IllegalArgumentException | GeneralSecurityException e) {
-            throw new IllegalStateException(file + ", " + block.group(1) + ": " + e.getMessage(), e);
+            throw new IllegalStateException(file + ", " + type + ": " + e.getMessage(), e);
         }
     }
 

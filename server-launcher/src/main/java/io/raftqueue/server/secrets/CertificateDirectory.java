@@ -67,8 +67,7 @@ public final class CertificateDirectory {
         var existing = new CertificateAuthority(
                 firstCertificate(certificate)
                         .orElseThrow(() -> new IllegalStateException(certificate + " has no certificate")),
-                Pem.select("PRIVATE KEY", key).keys().stream()
-                        .findFirst()
+                Pem.firstKeyIn(key)
                         .filter(ECKey.class::isInstance)
                         .orElseThrow(() -> new IllegalStateException(
                                 key + " is not a key in the format that this command writes (BEGIN PRIVATE "
@@ -151,7 +150,7 @@ public final class CertificateDirectory {
     }
 
     private static Optional<X509Certificate> firstCertificate(Path file) throws IOException {
-        return Pem.select("CERTIFICATE", file).certificates().stream().findFirst();
+        return Pem.certificatesIn(file).stream().findFirst();
     }
 
     private String member(String id) {

@@ -21,7 +21,7 @@ public final class Trust {
      * @throws IllegalStateException if the file has no certificate
      */
     public static SSLContext contextFor(Path file) throws IOException, GeneralSecurityException {
-        List<X509Certificate> all = Pem.select("CERTIFICATE", file).certificates();
+        List<X509Certificate> all = Pem.certificatesIn(file);
         List<X509Certificate> authorities = all.stream()
                 .filter(certificate -> certificate.getBasicConstraints() >= 0)
                 .toList();
