@@ -215,19 +215,19 @@ record NodeBean(RaftNode node) implements NodeMXBean {
         JoinOutcome outcome = PlainErrors.join(() -> node.join(id, address, TIMEOUT));
         return outcome == JoinOutcome.VOTER
                 ? id + " is a voter"
-                : id + " is still catching up; it becomes a voter automatically";
+                : id + " is still catching up; it becomes a voter by itself";
     }
 
     @Override
     public String remove(String id) {
         PlainErrors.join(() -> node.remove(id, false, TIMEOUT));
-        return id + " is no longer a member";
+        return id + " is no member any more";
     }
 
     @Override
     public String lead(String id) {
         PlainErrors.join(() -> node.lead(id, TIMEOUT));
-        return id + " is the leader";
+        return id + " leads";
     }
 
     @Override

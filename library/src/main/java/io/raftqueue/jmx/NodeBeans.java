@@ -129,7 +129,7 @@ public final class NodeBeans implements AutoCloseable {
             registration = queues.get(queue);
         }
         if (registration != null) {
-            registration.sender().emit("queue.full", "queue " + queue + " is full: sends are rejected");
+            registration.sender().emit("queue.full", "queue " + queue + " is full: sends are refused");
         }
     }
 

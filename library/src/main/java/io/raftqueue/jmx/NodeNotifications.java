@@ -65,7 +65,7 @@ final class NodeNotifications implements NodeListener {
 
     @Override
     public void queueFull(String queue) {
-        sender.emit("queue.full", "queue " + queue + " is full: sends are rejected");
+        sender.emit("queue.full", "queue " + queue + " is full: sends are refused");
         queueFullAction.accept(queue);
     }
 
@@ -76,6 +76,6 @@ final class NodeNotifications implements NodeListener {
 
     @Override
     public void failed(Throwable cause) {
-        sender.emit("failed", node + " failed permanently: " + cause);
+        sender.emit("failed", node + " stopped for good: " + cause);
     }
 }

@@ -210,7 +210,7 @@ final class QueueBean implements QueueMXBean {
             throw new IllegalArgumentException(
                     "message " + id + " is not a dead letter of queue " + name + ": browseDead shows them");
         }
-        return "message " + id + " is ready again, at its original position";
+        return "message " + id + " is ready again, in its old place";
     }
 
     @Override

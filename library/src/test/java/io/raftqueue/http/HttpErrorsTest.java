@@ -182,7 +182,7 @@ class HttpErrorsTest {
         assertThat(ready.status()).isEqualTo(200);
         assertThat(ready.text())
                 .isEqualTo("[+] node ok\n[+] member ok\n[+] leader ok\n[+] ready ok\n"
-                        + "[!] sends are rejected, receives still work: nearly full disks: node02\n");
+                        + "[!] sends are refused, receives go on: nearly full disks: node02\n");
     }
 
     @Test
@@ -239,6 +239,24 @@ class HttpErrorsTest {
         assertThat(RawHttp.once(http.address(), "GET /recieve HTTP/1.1", sameOrigin, null)
                         .header("Message-Id"))
                 .isEqualTo("1");
+    }
+
+    /** The cross-site rules of a path also apply to the requests for it that have no route. */
+    @ParameterizedTest
+    @CsvSource({
+        "POST /page, Sec-Fetch-Site: cross-site, 405",
+        "OPTIONS /page/app.js, Origin: http://other.example, 405",
+        "GET /page/img/missing.png, Sec-Fetch-Site: cross-site, 404",
+        "GET /missing, Sec-Fetch-Site: cross-site, 403",
+        "PUT /stats, Sec-Fetch-Site: cross-site, 403",
+        "HEAD /recieve, Accept-Language: en, 403",
+        "HEAD /send, Accept-Language: en, 405"
+    })
+    void browserRequestWithoutRouteHasReleasedStatus(String request, String header, int status) throws IOException {
+        var headers = List.of(header, "User-Agent: Mozilla/5.0");
+        assertThat(RawHttp.once(http.address(), request + " HTTP/1.1", headers, null)
+                        .status())
+                .isEqualTo(status);
     }
 
     @Test

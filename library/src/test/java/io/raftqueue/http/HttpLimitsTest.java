@@ -211,6 +211,9 @@ class HttpLimitsTest {
             assertThat(get("/queues").status()).isEqualTo(429);
             for (String path : List.of("/livez", "/readyz", "/metrics", "/stats")) {
                 assertThat(get(path).status()).as(path).isEqualTo(200);
+                assertThat(RawHttp.once(http.address(), "OPTIONS " + path, null).status())
+                        .as(path)
+                        .isEqualTo(405);
             }
             assertThat(List.of(first, second)).noneMatch(client -> client.socket.isClosed());
         }

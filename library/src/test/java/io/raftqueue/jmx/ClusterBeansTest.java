@@ -135,12 +135,12 @@ class ClusterBeansTest {
                     .hasRootCauseInstanceOf(IllegalStateException.class)
                     .rootCause()
                     .hasMessageContaining("node09");
-            assertThat(invoke("lead", "node02")).isEqualTo("node02 is the leader");
+            assertThat(invoke("lead", "node02")).isEqualTo("node02 leads");
             assertThat(cluster.node(1).status().leaderId()).isEqualTo("node02");
             assertThatThrownBy(() -> invoke("lead", "node01"))
                     .rootCause()
                     .hasMessageContaining("only the leader can transfer leadership, and the leader is node02");
-            assertThat(invoke("remove", "node02")).isEqualTo("node02 is no longer a member");
+            assertThat(invoke("remove", "node02")).isEqualTo("node02 is no member any more");
             await().atMost(TIMEOUT)
                     .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
             assertThat(events.stream().map(Notification::getMessage).collect(Collectors.joining("; ")))

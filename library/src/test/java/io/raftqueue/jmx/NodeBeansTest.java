@@ -138,7 +138,7 @@ class NodeBeansTest {
         CompositeData held = ((CompositeData[]) invoke(ORDERS, "browse", 10))[0];
         assertThat(held.get("state")).isEqualTo("leased");
         assertThat(held.get("member")).isEqualTo("node01");
-        assertThat(invoke(ORDERS, "requeue", 1L)).isEqualTo("message 1 is ready again, at its original position");
+        assertThat(invoke(ORDERS, "requeue", 1L)).isEqualTo("message 1 is ready again, in its old place");
         assertThatThrownBy(() -> invoke(ORDERS, "requeue", 1L)).isInstanceOf(RuntimeMBeanException.class);
         assertThatThrownBy(() -> invoke(ORDERS, "delete", 2L)).isInstanceOf(RuntimeMBeanException.class);
         assertThat(invoke(ORDERS, "delete", 1L)).isEqualTo("message 1 is deleted, on all members");
@@ -339,12 +339,12 @@ class NodeBeansTest {
         assertThatThrownBy(() -> lone.queue().send("b")).hasMessageContaining("queue orders is full");
         Notification full = notifications.take();
         assertThat(full.getType()).isEqualTo("io.raftqueue.queue.full");
-        assertThat(full.getMessage()).isEqualTo("queue orders is full: sends are rejected");
+        assertThat(full.getMessage()).isEqualTo("queue orders is full: sends are refused");
         assertThat(full.getSource()).isEqualTo(new ObjectName(NODE));
         assertThat(queueNotifications.take().getSource()).isEqualTo(new ObjectName(ORDERS));
         lone.replica.fail(new java.io.IOException("Input/output error"));
         assertThat(notifications.take().getMessage())
-                .contains("failed permanently")
+                .contains(" stopped for good: ")
                 .contains("Input/output error");
     }
 

@@ -73,7 +73,7 @@ final class Demo implements AutoCloseable {
             receive(i, EMPTY);
         }
         print("");
-        print(asExpected ? "All responses were as expected." : "Some responses were NOT as expected: see above.");
+        print(asExpected ? "Every answer was as expected." : "Some answers were NOT as expected: see above.");
         return asExpected;
     }
 

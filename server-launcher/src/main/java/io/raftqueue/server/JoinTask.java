@@ -189,7 +189,7 @@ final class JoinTask implements Runnable {
         long waited = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
         if (waited >= nextLogSeconds) {
             nextLogSeconds = 2 * waited;
-            LOG.info("{} has been waiting to join through {} for {} s: {}", settings.id(), peer, waited, reason);
+            LOG.info("{} waits to join through {} for {} s: {}", settings.id(), peer, waited, reason);
         }
     }
 

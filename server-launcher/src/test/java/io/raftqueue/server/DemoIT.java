@@ -22,7 +22,7 @@ class DemoIT {
 
         assertThat(demo.awaitExit()).isZero();
 
-        assertThat(demo.out()).contains("All responses were as expected.");
+        assertThat(demo.out()).contains("Every answer was as expected.");
         assertThat(demo.out()).anyMatch(line -> line.matches(" *curl -X GET http://localhost:\\d+/recieve"));
         assertThat(demo.warnings()).isEmpty();
         assertThat(Files.exists(directoryOf(demo))).isFalse();

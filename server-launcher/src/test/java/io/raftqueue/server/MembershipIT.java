@@ -90,8 +90,7 @@ class MembershipIT {
     @Test
     void aJoinerWaitsForTheClusterToComeUp() throws Exception {
         var cluster = new ThreeNodeCluster(processes);
-        cluster.start(1)
-                .awaitLine("node02 has been waiting to join through localhost:\\d+ for \\d+ s: connection refused");
+        cluster.start(1).awaitLine("node02 waits to join through localhost:\\d+ for \\d+ s: connection refused");
 
         cluster.start(0);
 

@@ -131,7 +131,7 @@ class SecureClusterIT {
         NodeProcess untrusted = processes.start(
                 "-id=node05 -raddr=localhost:%d -haddr=localhost:%d -paddr=%s -tls=others -ca=certs/ca.pem -access=access.txt"
                         .formatted(raft, processes.freePort(), http));
-        untrusted.awaitLine("node05 has been waiting to join .*no TLS connection: .*");
+        untrusted.awaitLine("node05 waits to join .*no TLS connection: .*");
         await().atMost(NodeProcess.TIMEOUT)
                 .until(() -> nodes.stream()
                         .anyMatch(node ->

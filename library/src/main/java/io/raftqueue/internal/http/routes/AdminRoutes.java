@@ -130,7 +130,7 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
             check(lines, "ready", true, "");
         }
         if (!status.sendsRefused().isEmpty()) {
-            lines.append("[!] sends are rejected, receives still work: ")
+            lines.append("[!] sends are refused, receives go on: ")
                     .append(status.sendsRefused())
                     .append('\n');
         }

@@ -54,8 +54,9 @@ record Router(
         Route found =
                 malformed == null ? routes.find(exchange.getRequestMethod().toString(), path) : null;
         ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
+        Set<Route.Trait> traits = found == null ? routes.traitsWithoutRoute(path) : found.traits();
         var call = new Call(exchange, uri, inFlight, errorFormat);
-        if (!inFlight.enter(call, found != null && found.has(Route.Trait.ALWAYS_ADMITTED))) {
+        if (!inFlight.enter(call, traits.contains(Route.Trait.ALWAYS_ADMITTED))) {
             call.respond(Problem.OVERLOADED.response("too many requests are in flight on this node (" + inFlight.count()
                     + "): retry, or use another node"));
             return;
@@ -70,7 +71,9 @@ record Router(
         Route route;
         try {
             accessControl.checkSecure(call, exchange);
-            route = malformed == null ? validate(call, exchange, path, found) : rejectingRoute(malformed, errorFormat);
+            route = malformed == null
+                    ? validate(call, exchange, path, found, traits)
+                    : rejectingRoute(malformed, errorFormat);
             call.permission(route.permission());
             accessControl.authorize(call, route.permission(), exchange);
         } catch (Problem.Rejection rejection) {
@@ -119,14 +122,15 @@ record Router(
      * Must be called after the call has been counted: then either this sees the shutdown, or the shutdown waits for the
      * call.
      */
-    private Route validate(Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route) {
+    private Route validate(
+            Call call, HttpServerExchange exchange, List<String> path, @Nullable Route route, Set<Route.Trait> traits) {
         if (inFlight.isClosing()) {
             throw Problem.CLOSING.reject("this node is shutting down: use another one");
         }
-        if (route == null || !route.has(Route.Trait.CROSS_SITE)) {
+        if (!traits.contains(Route.Trait.CROSS_SITE)) {
             csrfFilter.check(
                     exchange,
-                    route != null && route.has(Route.Trait.UNSAFE_GET),
+                    traits.contains(Route.Trait.UNSAFE_GET),
                     call.isSecure() || !call.principal().unrestricted());
         }
         checkEncoding(exchange, Headers.CONTENT_ENCODING, "identity");

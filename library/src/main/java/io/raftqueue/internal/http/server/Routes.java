@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.server;
 
 import io.raftqueue.internal.http.Problem;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,6 +22,12 @@ public final class Routes {
             listed.removeIf(
                     method -> Objects.requireNonNull(methods.get(method)).has(Route.Trait.UNLISTED));
             return listed;
+        }
+
+        Set<Route.Trait> traits() {
+            Set<Route.Trait> all = EnumSet.noneOf(Route.Trait.class);
+            methods.values().forEach(route -> all.addAll(route.traits()));
+            return all;
         }
     }
 
@@ -78,6 +85,19 @@ public final class Routes {
     Route find(String method, List<String> path) {
         Resource resource = findResource(path);
         return resource == null ? null : resource.methods().get(method);
+    }
+
+    /**
+     * Returns the traits for a request that has no route: those of the other methods of its path. A missing file is as
+     * public as the static content above it.
+     */
+    Set<Route.Trait> traitsWithoutRoute(List<String> path) {
+        Resource resource = findResource(path);
+        if (resource != null) {
+            return resource.traits();
+        }
+        Resource top = path.isEmpty() ? null : findResource(path.subList(0, 1));
+        return top != null && top.traits().contains(Route.Trait.CROSS_SITE) ? Set.of(Route.Trait.CROSS_SITE) : Set.of();
     }
 
     /** Returns the 404 or 405 for a request that has no route. */
