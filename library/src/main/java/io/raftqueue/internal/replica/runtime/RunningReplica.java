@@ -176,13 +176,19 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     public List<CompletableFuture<Result>> submitTogether(List<Command> commands, long deadlineNanos) {
         List<CompletableFuture<Result>> results = new ArrayList<>(commands.size());
         List<Submission> admitted = new ArrayList<>(commands.size());
-        for (Command command : commands) {
-            long growth = HeapCapacity.growth(command, core::queueStats);
-            Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
-            results.add(call.caller);
-            if (admit(call, core.rejection(command, growth))) {
-                admitted.add(call);
+        try {
+            for (Command command : commands) {
+                long growth = HeapCapacity.growth(command, core::queueStats);
+                Submission call = submission(command, growth, ignored -> {}, deadlineNanos);
+                results.add(call.caller);
+                if (admit(call, core.rejection(command, growth))) {
+                    admitted.add(call);
+                }
             }
+        } catch (RuntimeException | Error e) {
+            // The Raft thread never sees these calls, so nothing else would release their shares.
+            admitted.forEach(this::onDropped);
+            throw e;
         }
         stack.raft.execute(() -> admitted.forEach(core::submit), () -> admitted.forEach(this::onDropped));
         return results;

@@ -1,12 +1,14 @@
 package io.raftqueue.internal.replica.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.CoreProbe;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,22 @@ class EngineHeapTest {
             } finally {
                 disk.complete(null);
             }
+        }
+    }
+
+    @Test
+    void batchThatFailsHalfwayReleasesItsHeap(@TempDir Path directory) {
+        try (var cluster = new ReplicasFixture(directory, 1)) {
+            RunningReplica replica = cluster.replica(cluster.awaitLeader());
+            var send = new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a".repeat(BYTES)));
+            List<Command> commands = List.of(send, new Command.Purge("not a name"));
+            long deadline = ReplicasFixture.deadlineIn(Duration.ofSeconds(30));
+
+            assertThatThrownBy(() -> replica.submitTogether(commands, deadline))
+                    .isInstanceOf(IllegalArgumentException.class);
+
+            assertThat(CoreProbe.heapInFlight(replica.core)).isZero();
+            assertThat(cluster.depth(1)).isZero();
         }
     }
 }
