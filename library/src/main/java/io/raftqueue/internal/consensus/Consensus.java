@@ -106,6 +106,11 @@ public final class Consensus {
         }
     }
 
+    /** Whether this server is the sole voter, and has no disk space yet for the no-op that must follow a stall. */
+    public boolean isNoOpDue() {
+        return server.leadership != null && server.leadership.isNoOpDue();
+    }
+
     /** Checks all timeouts. */
     public void tick(long now) {
         server.now = now;

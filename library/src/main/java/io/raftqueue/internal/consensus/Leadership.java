@@ -75,6 +75,10 @@ final class Leadership {
         return !isTransferring() && !noOpDue;
     }
 
+    boolean isNoOpDue() {
+        return noOpDue;
+    }
+
     private boolean isTransferring() {
         return transferee != null;
     }

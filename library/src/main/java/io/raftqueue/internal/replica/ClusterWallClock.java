@@ -161,7 +161,7 @@ final class ClusterWallClock {
     /** Whether this member has applied the entry in which its leader set the cluster wall clock. */
     private boolean isInitialized() {
         return core.consensus.role() == RaftRole.LEADER
-                ? core.ready()
+                ? core.ready() && !core.consensus.isNoOpDue()
                 : core.log.termAt(core.state().appliedIndex()) == core.consensus.term();
     }
 

@@ -12,6 +12,10 @@ import java.util.function.LongSupplier;
  * <p>Time does not move for the core between two samples, so a stall at any point looks the same to it: as a gap in the
  * next sample, which {@link ReplicaCore#sampleClocks} handles before anything else sees the new time.
  *
+ * <p>Two classes measure something else, and keep their own checks. {@code ClusterEventLog} watches its own thread, to
+ * tell a suspended process from a blocked disk. {@code ClusterIdentity} adds up the time in which this node could
+ * receive messages, which gaps shorter than a stall reduce too.
+ *
  * <p>Owned by the Raft thread, except for {@link #ongoingStallMillis}.
  */
 final class StallDetector {

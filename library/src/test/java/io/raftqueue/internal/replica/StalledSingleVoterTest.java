@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Command;
@@ -52,6 +53,29 @@ class StalledSingleVoterTest {
         assertThat(scenario.awaitResult(sent)).isInstanceOf(Result.SentEach.class);
 
         Result taken = scenario.awaitResult(scenario.submit(leader, new Command.Take(NodeScenario.QUEUE, 1), 30));
+
+        assertThat(((Result.Taken) taken).count()).isEqualTo(1);
+    }
+
+    /** The no-op that adds the stall to the wall clock must wait for disk space. The stall is no clock step meanwhile. */
+    @Test
+    void delayElapsesDuringStallOnFullDisk() {
+        NodeScenario scenario = new NodeScenario(1);
+        SimulatedMember node = scenario.leader();
+        var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), 600_000, -1);
+        scenario.awaitResult(scenario.submit(node, new SendingCommand.SendEach("delayed", List.of(sending)), 30));
+        node.disk.capacity(0);
+        for (int sent = 0; node.core.log.hasSpaceFor(InternalEntryCodec.noOp().length); sent++) {
+            assertThat(sent).as("sends until the disk is full").isLessThan(20_000);
+            var unused = scenario.send(node, 200, 1);
+            scenario.step();
+        }
+        scenario.nodes.now += 600_000 * SimulatedNodes.MILLI;
+        scenario.advance(2);
+        node.disk.capacity(Long.MAX_VALUE / 4);
+        scenario.advance(2);
+
+        Result taken = scenario.awaitResult(scenario.submit(node, new Command.Take("delayed", 1), 30));
 
         assertThat(((Result.Taken) taken).count()).isEqualTo(1);
     }
