@@ -20,6 +20,7 @@ public final class FormatLevels {
     private int appliedLevel = CommandCodec.LEVEL_1;
     private volatile int common = CommandCodec.LEVEL_1;
     private int ceiling = CommandCodec.LEVEL;
+    private int expected = CommandCodec.LEVEL;
 
     FormatLevels(UUID self) {
         this.self = self;
@@ -51,6 +52,10 @@ public final class FormatLevels {
         }
         lastKnown.keySet().removeIf(member -> configuration.member(member) == null);
         common = Math.max(smallest, appliedLevel);
+        expected = CommandCodec.LEVEL;
+        for (int known : lastKnown.values()) {
+            expected = Math.min(expected, known);
+        }
     }
 
     /** Returns the highest level that every member is known to read. Thread-safe. */
@@ -64,5 +69,13 @@ public final class FormatLevels {
      */
     public int ceiling() {
         return Math.max(ceiling, appliedLevel);
+    }
+
+    /**
+     * The level that {@link #common} may reach without an upgrade, once the members that have never reported do so. At
+     * most {@link #ceiling}, which also allows for an upgrade of a member that is down.
+     */
+    public int expected() {
+        return Math.max(expected, appliedLevel);
     }
 }

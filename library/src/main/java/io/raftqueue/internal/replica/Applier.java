@@ -34,6 +34,7 @@ final class Applier {
     private final ReplicaCore core;
     private final UUID self;
     private QueueState state = new QueueState();
+    private boolean replayed;
 
     Applier(ReplicaCore core) {
         this.core = core;
@@ -49,6 +50,11 @@ final class Applier {
         return !core.snapshots.encoding() && state.appliedIndex() < core.consensus.commitIndex();
     }
 
+    /** Whether the state has reached a leader's commit index at least once since this member started. */
+    boolean hasReplayedLog() {
+        return replayed;
+    }
+
     /** Replaces the state by that of a snapshot. */
     void load(StoredSnapshot snapshot) {
         try {
@@ -62,9 +68,17 @@ final class Applier {
 
     /** Applies the next committed entries. {@link #hasBacklog()} reports whether more remain. */
     void apply() {
-        if (!hasBacklog()) {
-            return;
+        if (hasBacklog()) {
+            applyBacklog();
         }
+        // A leader knows the commit index only once it has committed an entry of its own term.
+        replayed = replayed
+                || (core.consensus.leader() != null
+                        && state.appliedIndex() >= core.consensus.knownCommitIndex()
+                        && core.log.termAt(state.appliedIndex()) == core.consensus.term());
+    }
+
+    private void applyBacklog() {
         long applied = state.appliedIndex();
         long lastToApply = Math.min(core.consensus.commitIndex(), applied + MAX_ENTRIES_PER_BATCH);
         long bytes = 0;

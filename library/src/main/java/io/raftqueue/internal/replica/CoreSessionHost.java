@@ -27,6 +27,11 @@ class CoreSessionHost implements SessionHost {
     }
 
     @Override
+    public boolean hasReplayedLog() {
+        return core.applier.hasReplayedLog();
+    }
+
+    @Override
     public void forward(Forward batch) {
         UUID leader = core.consensus.leader();
         if (self.equals(leader)) {

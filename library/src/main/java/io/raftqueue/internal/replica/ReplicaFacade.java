@@ -176,6 +176,7 @@ public final class ReplicaFacade {
      * transfer.
      */
     public boolean tryGracefulShutdown() {
+        core.session.rejectUnsupported();
         if (!core.session.idle()) {
             return false;
         }

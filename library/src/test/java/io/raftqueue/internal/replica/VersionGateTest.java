@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.net.PeerMessage.Forward;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
@@ -32,25 +34,34 @@ class VersionGateTest {
     private long now;
     private final List<String> sent = new ArrayList<>();
     private final IsolatedCore node = new IsolatedCore();
-    private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
-    private final ClientSession session = new CoreSessionHost(core) {
-        @Override
-        public boolean canForward() {
-            return open;
-        }
+    private ReplicaFacade facade;
+    private ReplicaCore core;
+    private ClientSession session;
 
-        @Override
-        public void forward(Forward batch) {
-            CommandCodec.decode(batch.batch()).commands().stream()
-                    .map(Command::queue)
-                    .filter(name -> !sent.contains(name)) // a batch is resent until it is applied
-                    .forEach(sent::add);
-        }
-    }.newSession(ClientSession.epochOf(100, 7));
+    private void start() {
+        facade = new ReplicaFacade(node.environment(new Begin.Join("app1:3001")));
+        core = facade.core;
+        core.start();
+        session = new CoreSessionHost(core) {
+            @Override
+            public boolean canForward() {
+                return open;
+            }
+
+            @Override
+            public void forward(Forward batch) {
+                CommandCodec.decode(batch.batch()).commands().stream()
+                        .map(Command::queue)
+                        .filter(name -> !sent.contains(name)) // a batch is resent until it is applied
+                        .forEach(sent::add);
+            }
+        }.newSession(ClientSession.epochOf(100, 7));
+    }
 
     @BeforeEach
     void joinMemberOfUnknownLevel() {
         node.formatLevel = 0;
+        start();
         node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
     }
 
@@ -121,6 +132,85 @@ class VersionGateTest {
         reportLevel(CommandCodec.LEVEL);
         advance(20);
         assertThat(sent).containsExactly("a", "b");
+    }
+
+    @Test
+    void aFailoverDoesNotUseUpTheGracePeriod() {
+        gated("a", 30_000);
+        plain("b", 30_000);
+        advance(100);
+        open = false;
+        advance(5_000);
+        open = true;
+        advance(100);
+        reportLevel(CommandCodec.LEVEL);
+        advance(20);
+        assertThat(sent).containsExactly("a", "b");
+    }
+
+    /** With a member down, only the log shows which level the cluster has reached. */
+    @Test
+    void replayAfterARestartDoesNotUseUpTheGracePeriod() {
+        node.disk = node.disk.killed();
+        start();
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of()));
+        gated("a", 30_000);
+        plain("b", 30_000);
+        advance(5_000);
+
+        var batch = new CommandBatch(CommandCodec.LEVEL, IsolatedCore.LEADER, 1, 1, List.of(new Command.Purge("x")));
+        var entry = new Entry(2, 1, false, 0, CommandCodec.encode(batch));
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(entry)));
+        advance(20);
+
+        assertThat(sent).containsExactly("a", "b");
+    }
+
+    @Test
+    void aMemberAddedLaterGetsItsOwnGracePeriod() {
+        gated("a", 100);
+        advance(100);
+        reportLevel(CommandCodec.LEVEL);
+        advance(60_000);
+        node.formatLevel = 0;
+        node.receiveFromLeader(core, new AppendRequest(1, 1, 1, 2, 0, List.of(IsolatedCore.threeVoters(2))));
+
+        gated("b", 10_000);
+        plain("c", 10_000);
+        advance(2_000);
+        reportLevel(CommandCodec.LEVEL);
+        advance(20);
+
+        assertThat(sent).containsExactly("b", "c");
+    }
+
+    /** The commands that worked before a rolling upgrade must not pause when it reaches the last member. */
+    @Test
+    void anOlderMemberThatRestartsDelaysNoPlainCommand() {
+        reportLevel(CommandCodec.LEVEL_1);
+        reportLevel(0);
+        var blocker = gated("a", 10_000);
+        plain("b", 10_000);
+        gated("c", 10_000);
+        advance(20);
+        assertThat(sent).containsExactly("b");
+        assertRejected(blocker, "can do this");
+
+        advance(5_000);
+        reportLevel(CommandCodec.LEVEL);
+        advance(20);
+        assertThat(sent).containsExactly("b", "c");
+    }
+
+    @Test
+    void aWaitingCommandDoesNotDelayGracefulShutdown() {
+        session = core.session;
+        var send = gated("a", 10_000);
+        advance(20);
+
+        assertThat(facade.tryGracefulShutdown()).isTrue();
+
+        assertRejected(send, "can do this");
     }
 
     @Test

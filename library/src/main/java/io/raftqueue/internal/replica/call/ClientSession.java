@@ -496,9 +496,7 @@ public final class ClientSession {
 
     public void tick(long now) {
         waiting.removeIf(Submission::discardIfDone);
-        if (canSend()) {
-            gate.tick(waiting, now);
-        }
+        gate.tick(waiting, canSend() && host.hasReplayedLog(), now);
         resendOnTimeout(now);
     }
 
@@ -535,6 +533,20 @@ public final class ClientSession {
         epoch = newerThan(Math.max(epoch, byEpoch));
         nextSerial = 1;
         ended.forEach(b -> b.submissions.forEach(s -> s.fail(notApplied.get())));
+    }
+
+    /** Rejects the commands that wait for a member's format level, which may take longer than a shutdown can wait. */
+    public void rejectUnsupported() {
+        String nodeState = null;
+        for (int left = waiting.size(); left > 0; left--) {
+            Submission call = waiting.remove();
+            if (gate.isSupported(call)) {
+                waiting.add(call);
+            } else {
+                nodeState = nodeState == null ? host.describeNode() : nodeState;
+                call.reject(VersionGate.rejection(call, nodeState));
+            }
+        }
     }
 
     /** Fails the unsent commands, because this member was removed or the node is closing. */

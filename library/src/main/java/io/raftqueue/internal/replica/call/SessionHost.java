@@ -7,6 +7,9 @@ public interface SessionHost {
     /** Whether a leader is known that accepts batches from this member. */
     boolean canForward();
 
+    /** Whether this member has caught up with a leader at least once since it started. */
+    boolean hasReplayedLog();
+
     /** Sends the batch to the leader, or proposes it here. It may be lost. */
     void forward(Forward batch);
 

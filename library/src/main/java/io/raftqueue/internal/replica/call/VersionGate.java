@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
  * <li>waits otherwise: a member has not reported yet, or is down and may come back upgraded.
  * </ul>
  *
- * <p>Nothing overtakes a waiting command. Since a member may stay down for hours, the command is rejected once it has
- * blocked sendable commands for too long. Owned by the Raft thread, except for {@link #isSupported}.
+ * <p>Nothing overtakes a waiting command. Since a member may stay down for hours, the command is rejected if it blocks
+ * a sendable one: after a grace period if the member has never reported, and at once if it last ran an older release.
+ * Owned by the Raft thread, except for {@link #isSupported}.
  */
 public final class VersionGate {
     /** A running member reports its level well within this time. */
@@ -35,10 +36,11 @@ public final class VersionGate {
 
     private final FormatLevels levels;
 
-    /** The common level at which the queue was first blocked, and when. Each level gets one grace period. */
-    private int blockedAtLevel;
+    /** The used part of the grace period. It starts again only after every member has reported. */
+    private long blockedNanos;
 
-    private long blockedSince;
+    private long tickedAt;
+    private boolean wasBlocked;
 
     VersionGate(FormatLevels levels) {
         this.levels = levels;
@@ -58,30 +60,44 @@ public final class VersionGate {
 
     /**
      * Marks for rejection the commands that have blocked a sendable one for {@link #MAX_BLOCKING_NANOS} or half of its
-     * remaining time. Call it only while a leader is known: without one, nothing is sendable.
+     * remaining time.
+     *
+     * @param serving whether this member has a leader and has replayed its log. Other time does not count: nothing
+     *     could complete, and the log may yet show that the cluster has reached the level
      */
-    void tick(Collection<Submission> queue, long now) {
-        if (queue.isEmpty() || decide(queue.iterator().next()) != Decision.WAIT) {
+    void tick(Collection<Submission> queue, boolean serving, long now) {
+        boolean blocked = serving && !queue.isEmpty() && decide(queue.iterator().next()) == Decision.WAIT;
+        if (levels.expected() == levels.common()) {
+            blockedNanos = 0;
+        } else if (blocked && wasBlocked) {
+            blockedNanos += now - tickedAt;
+        }
+        wasBlocked = blocked;
+        tickedAt = now;
+        if (!blocked) {
             return;
         }
-        if (blockedAtLevel != levels.common()) {
-            blockedAtLevel = levels.common();
-            blockedSince = now;
-        }
         List<Submission> ahead = new ArrayList<>();
+        List<Submission> needUpgrade = new ArrayList<>();
         for (Submission call : queue) {
             if (!isSupported(call)) {
-                ahead.add(call);
-            } else if (hasWaitedEnough(call, now)) {
-                ahead.forEach(blocker -> blocker.blocksOthers = true);
-                ahead.clear();
+                (call.level > levels.expected() ? needUpgrade : ahead).add(call);
+            } else {
+                markForRejection(needUpgrade);
+                if (hasWaitedEnough(call, now)) {
+                    markForRejection(ahead);
+                }
             }
         }
     }
 
+    private static void markForRejection(List<Submission> blockers) {
+        blockers.forEach(blocker -> blocker.blocksOthers = true);
+        blockers.clear();
+    }
+
     private boolean hasWaitedEnough(Submission call, long now) {
-        long blocked = now - blockedSince;
-        return blocked >= MAX_BLOCKING_NANOS || Math.min(blocked, now - call.since) >= call.deadline - now;
+        return blockedNanos >= MAX_BLOCKING_NANOS || Math.min(blockedNanos, now - call.since) >= call.deadline - now;
     }
 
     /** Whether the error message for this command mentions leases, as in released versions. */
