@@ -5,6 +5,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
@@ -60,7 +61,7 @@ public final class RemoteReplica implements QueueBackend {
     private final Lifecycle lifecycle = new Lifecycle();
     private final Servers servers;
     private final QueueStatsCache queues = new QueueStatsCache();
-    private final BodyCache bodies = new BodyCache();
+    private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
     private final RequestSender requests;
     private final ReadBarrierBatcher readBarriers;
     private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
