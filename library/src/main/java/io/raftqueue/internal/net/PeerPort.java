@@ -232,6 +232,8 @@ public final class PeerPort {
 
     private void readLarge(InboundConnection connection, HostPort source, DataInputStream in, int length)
             throws IOException, InterruptedException {
+        // The first frame of a bulk connection is large, but a member is already known from its other connection.
+        connection.member = connection.member || listener.isMember(source);
         if (length > FrameMemory.MAX_NON_MEMBER_FRAME_BYTES) {
             awaitMember(connection, source, length);
         }
