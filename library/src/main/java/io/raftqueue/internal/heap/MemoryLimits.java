@@ -8,7 +8,8 @@ package io.raftqueue.internal.heap;
  * must fit into the remaining quarter together: {@code MemoryLimitsTest} adds them up. A buffer accepts one item that is
  * larger than its limit, or that item would never pass.
  *
- * <p>Limits of the replicated state, such as the number of keys, are not here: they must be equal on all members.
+ * <p>Limits of the replicated state, such as the number of idempotency keys or the 64 MiB of settled deliveries, are not
+ * here: they must be equal on all members. The heap that this state uses counts toward {@link #stateForSends}.
  *
  * @param heap the maximum heap size
  */
@@ -34,8 +35,8 @@ public record MemoryLimits(long heap) {
     // Within the budget.
 
     /**
-     * Tracked messages and idempotency keys, plus requests in flight. Above this limit, sends that add to them are
-     * rejected.
+     * Tracked messages, idempotency keys and the records of settled deliveries and recent takes, plus requests in
+     * flight. Above this limit, sends that add a tracked message or a key are rejected.
      */
     public long stateForSends() {
         return heap / 2;
@@ -63,7 +64,7 @@ public record MemoryLimits(long heap) {
 
     // Outside the budget, for each node.
 
-    /** Large frames that are being read from members. */
+    /** Large frames that are being read from members. One frame of more than half this size is read in addition. */
     public long inboundFrames() {
         return share(16, 1_024);
     }
@@ -73,7 +74,7 @@ public record MemoryLimits(long heap) {
         return Math.max(MIB, share(128, 8));
     }
 
-    /** Messages from peers that wait for the raft thread. */
+    /** Messages from peers that wait for the Raft thread. */
     public long raftInbox() {
         return share(32, 64);
     }
