@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,10 +16,11 @@ final class MetricsBinding<M> implements NodeListener {
     private final Function<? super Metric, ? extends M> register;
     private final Consumer<? super M> remove;
 
-    /** Keyed by labels. Guarded by this. */
+    /** Keyed by labels. */
+    @GuardedBy("this")
     private final Map<List<String>, List<Registered<M>>> registered = new HashMap<>();
 
-    /** Guarded by this. */
+    @GuardedBy("this")
     private boolean closed;
 
     /**
@@ -50,6 +52,7 @@ final class MetricsBinding<M> implements NodeListener {
         }
     }
 
+    @GuardedBy("this")
     private void retainOnly(Set<List<String>> labels) {
         registered.entrySet().removeIf(entry -> {
             if (labels.contains(entry.getKey())) {

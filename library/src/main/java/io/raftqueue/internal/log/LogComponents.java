@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFullException;
@@ -198,11 +199,12 @@ final class LogComponents {
 
     /**
      * Replaces the log with a received snapshot and its published compacted files. The old state is valid until the
-     * snapshot is renamed; after a later crash, recovery completes the remaining steps. The caller holds the locks
-     * {@code publishing} and {@code files}.
+     * snapshot is renamed; after a later crash, recovery completes the remaining steps. The caller also holds
+     * {@link LogWriter#files}.
      *
      * @param beforeDiscardingOld runs when the new state is in effect and the old one is still readable
      */
+    @GuardedBy("snapshots.publishing")
     void install(TransferredSnapshot arrived, List<String> names, Runnable beforeDiscardingOld) throws IOException {
         SnapshotFile received = arrived.file();
         Segment fresh = preallocation.take(0);

@@ -120,7 +120,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         framePositions.put((long) frame.length, new FramePosition(0, firstIdOf(0), 0));
     }
 
-    /** Pins the messages under the reclaimer's lock, so that they stay readable until this transfer is closed. */
+    /** Pins the messages under {@link SnapshotStore#publishing}, so that they stay readable until this transfer is closed. */
     private TransferredSnapshot pin(List<MessageRange> taken) {
         parts.snapshots.publishing.lock();
         try {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,9 +35,14 @@ final class Reclaimer {
 
     private final LogComponents parts;
     private final Set<OutgoingSnapshot> transfers = ConcurrentHashMap.newKeySet();
+
+    @GuardedBy("parts.snapshots.publishing")
     private final Map<Segment, Examination> examined = new HashMap<>();
+
+    @GuardedBy("parts.snapshots.publishing")
     private long run;
     /** The segments that the next run deletes. By then no reader uses entries before the start of the log. */
+    @GuardedBy("parts.snapshots.publishing")
     private List<Segment> toDelete = List.of();
 
     /** A member may lack the entries from this index on. */
@@ -189,6 +195,7 @@ final class Reclaimer {
         }
     }
 
+    @GuardedBy("parts.snapshots.publishing")
     private List<Segment> compact(List<Segment> candidates) throws IOException {
         List<Segment> emptied = new ArrayList<>();
         List<CompactedFile> emptiedFiles = new ArrayList<>();
@@ -223,6 +230,7 @@ final class Reclaimer {
         return emptied;
     }
 
+    @GuardedBy("parts.snapshots.publishing")
     private boolean isWorthExamining(Segment segment) {
         long liveMessages = segment.liveMessages();
         Examination last = examined.get(segment);
@@ -231,6 +239,7 @@ final class Reclaimer {
                 || (liveMessages < last.liveMessages() && run >= last.nextRun());
     }
 
+    @GuardedBy("parts.snapshots.publishing")
     private void recordExamination(Segment segment) {
         Examination last = examined.get(segment);
         long first = last == null ? run : last.firstRun();

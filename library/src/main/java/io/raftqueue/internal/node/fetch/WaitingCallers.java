@@ -140,8 +140,8 @@ final class WaitingCallers {
         for (Runnable action : outside) {
             try {
                 action.run();
-            } catch (RuntimeException
-                    | Error e) { // such as a failure to create a thread; must not affect the next caller
+            } catch (RuntimeException | Error e) {
+                // Such as a failure to create a thread. It must not affect the next caller.
                 LOG.error("a waiting caller could not be served", e);
             }
         }
@@ -257,9 +257,9 @@ final class WaitingCallers {
     private void checkEmpty(List<Runnable> outside) {
         for (Caller<?> caller : notWaiting) {
             caller.checking = true;
+            long deadline = caller.deadline; // read under the lock
             outside.add(() -> Calls.whenDone(
-                    consumers.backend.readBarrier(queue, caller.deadline),
-                    (done, failure) -> checked(caller, failure)));
+                    consumers.backend.readBarrier(queue, deadline), (done, failure) -> checked(caller, failure)));
         }
         notWaiting.clear();
     }
@@ -323,10 +323,9 @@ final class WaitingCallers {
             // A fetch can be empty because it hit too many expired messages. The next fetch then continues.
             if (fetch.arrived.isEmpty() && isEmpty()) {
                 for (Caller<?> caller : fetch.callers) {
+                    // A caller that waited longer is checked again: a message may have arrived in time.
                     if (!caller.waitedAfter(fetch.submittedAt) && caller.stopReason == null) {
-                        completeEmpty(
-                                caller,
-                                outside); // otherwise a message may have arrived before its wait ended, so check again
+                        completeEmpty(caller, outside);
                     }
                 }
             }
@@ -393,9 +392,8 @@ final class WaitingCallers {
         }
         for (Caller<?> caller : fetch.callers) {
             boolean needsResult = !caller.waiting && caller.stopReason == null && caller.deadline - fetch.deadline <= 0;
-            if (failure instanceof NotAllowedException
-                    || (needsResult
-                            && (unknown || !waitQueue.isCovered(caller)))) { // otherwise another fetch may serve it
+            // After a definite failure, another fetch may still serve a covered caller.
+            if (failure instanceof NotAllowedException || (needsResult && (unknown || !waitQueue.isCovered(caller)))) {
                 fail(caller, failure, outside);
             }
         }

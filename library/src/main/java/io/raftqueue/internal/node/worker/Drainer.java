@@ -7,14 +7,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The graceful shutdown of a worker: waits for its handlers, and interrupts those that exceed the drain timeout. All
- * methods must be called under the worker's lock.
+ * The graceful shutdown of a worker: waits for its handlers, and interrupts those that exceed the drain timeout. Not
+ * thread-safe: the worker calls it under its own monitor, which {@link #await} releases while it waits.
  *
  * @param <T> the payload type
  */
@@ -54,7 +52,7 @@ final class Drainer<T> {
 
     /** Returns whether draining has finished and only abandoned handlers are still running. */
     boolean isFinished() {
-        return finished && runs.stream().allMatch(run -> run.abandoned);
+        return finished && runs.stream().allMatch(HandlerRun::isAbandoned);
     }
 
     /**
@@ -62,9 +60,7 @@ final class Drainer<T> {
      * that do the same must not wait for it, or they would deadlock.
      */
     void markHandlerClosing() {
-        for (HandlerRun<T> run : runs) {
-            run.closingWorker |= run.thread == Thread.currentThread();
-        }
+        runs.forEach(HandlerRun::markClosingIfCurrent);
         worker.notifyAll();
     }
 
@@ -75,7 +71,7 @@ final class Drainer<T> {
      * @param inHandler whether a handler is closing the worker
      */
     void await(BooleanSupplier intakeIdle, boolean inHandler) {
-        runs.forEach(run -> run.exitingJvm = isInSystemExit(run.thread));
+        runs.forEach(HandlerRun::detectJvmExit);
         boolean interrupted = false;
         long remaining = deadline - System.nanoTime();
         while (remaining > 0
@@ -88,11 +84,11 @@ final class Drainer<T> {
             remaining = deadline - System.nanoTime();
         }
         for (HandlerRun<T> run : runsToAwait(inHandler)) { // a handler that closes the worker keeps its message
-            if (run.thread != null && !run.abandoned) {
+            Thread handler = run.abandon();
+            if (handler != null) {
                 LOG.warn("{} is still being handled after {}: its handler is interrupted", run, TimeText.of(timeout));
-                run.thread.interrupt();
+                handler.interrupt();
             }
-            run.abandoned = true;
         }
         finished = true;
         if (interrupted) {
@@ -100,21 +96,7 @@ final class Drainer<T> {
         }
     }
 
-    /**
-     * Returns the handlers to wait for. A handler that closes a worker waits neither for itself nor for other handlers
-     * that are closing one.
-     */
     private List<HandlerRun<T>> runsToAwait(boolean inHandler) {
-        return runs.stream()
-                .filter(run ->
-                        run.thread != Thread.currentThread() && !run.exitingJvm && !(inHandler && run.closingWorker))
-                .toList();
-    }
-
-    /** A handler that calls System.exit never returns, and applications close their node from a shutdown hook. */
-    private static boolean isInSystemExit(@Nullable Thread thread) {
-        return thread != null
-                && Stream.of(thread.getStackTrace())
-                        .anyMatch(call -> call.getClassName().equals("java.lang.Shutdown"));
+        return runs.stream().filter(run -> run.delaysClose(inHandler)).toList();
     }
 }

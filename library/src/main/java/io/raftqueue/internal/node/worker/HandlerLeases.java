@@ -50,8 +50,8 @@ final class HandlerLeases<T> {
                 return;
             }
             OptionalLong shortest = runs.stream()
-                    .filter(run -> !run.abandoned)
-                    .flatMap(run -> run.messages.stream())
+                    .filter(run -> !run.isAbandoned())
+                    .flatMap(run -> run.messages().stream())
                     .mapToLong(message -> message.leaseNanos())
                     .min();
             if (shortest.isPresent()) {
@@ -79,7 +79,9 @@ final class HandlerLeases<T> {
                 if (run.isQueued() && !run.isWithinMaxRun(now)) {
                     starved.add(run);
                 } else if (run.needsLeases(now)) {
-                    run.messages.stream().filter(HandlerLeases::needsExtension).forEach(due::add);
+                    run.messages().stream()
+                            .filter(HandlerLeases::needsExtension)
+                            .forEach(due::add);
                 }
             }
         }

@@ -98,20 +98,20 @@ final class HandlingWorker<T> implements Worker {
         if (!startRun(run)) {
             return;
         }
-        if (run.submitter
-                == Thread.currentThread()) { // the user's executor runs it inline, which must not block other runs
+        if (run.submitter == Thread.currentThread()) {
+            // The user's executor runs it inline, which must not block other runs.
             intake.dispatchAsync();
         }
         Settlement outcome = handle(run);
-        boolean interrupted = onHandlerReturned(run);
-        settler.settle(run, outcome, interrupted);
+        boolean abandoned = onHandlerReturned(run);
+        settler.settle(run, outcome, abandoned);
         intake.onSlotFreed();
     }
 
     /** Returns false if the run was released by a close or pause, or if all its deliveries are stale. */
     private boolean startRun(HandlerRun<T> run) {
         synchronized (this) {
-            if (run.finished) {
+            if (run.isFinished()) {
                 return false;
             }
             if (run.start()) {
@@ -124,18 +124,19 @@ final class HandlingWorker<T> implements Worker {
     }
 
     private Settlement handle(HandlerRun<T> run) {
+        List<LeasedDelivery<T>> messages = run.messages();
         boolean before = Thread.currentThread().isInterrupted();
         try {
-            work.handler().handle(queue.asBatch(run.messages));
+            work.handler().handle(queue.asBatch(messages));
             boolean interrupted = Thread.currentThread().isInterrupted() && !before;
-            if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
+            if (interrupted && messages.stream().anyMatch(each -> !each.isSettled())) {
                 // The standard idiom restores the interrupt flag and returns.
                 throw new InterruptedException("the handler was interrupted");
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
-            if (!isAbandoned(run)) { // otherwise close() has already logged it
-                failures.report(run.messages, e);
+            if (!run.isAbandoned()) { // otherwise close() has already logged it
+                failures.report(messages, e);
             }
             return Settlement.nack(Causes.textOf(e, e::toString));
         }
@@ -143,18 +144,17 @@ final class HandlingWorker<T> implements Worker {
 
     /** Records that the handler has returned. Returns true if {@link #close()} had abandoned it. */
     private synchronized boolean onHandlerReturned(HandlerRun<T> run) {
-        run.thread = null;
+        run.onHandlerReturned();
         workers.handlers.remove(Thread.currentThread());
-        run.handled = true;
         handled++;
-        if (run.abandoned) {
+        if (run.isAbandoned()) {
             boolean interrupted = Thread.interrupted(); // do not leak the interrupt to the executor
             LOG.debug("{} ended, interrupted: {}", run, interrupted);
         } else if (run.submitter == Thread.currentThread()) {
             // The user's executor ran it inline on a library thread, which goes on to dispatch other messages.
             boolean unused = Thread.interrupted();
         }
-        return run.abandoned;
+        return run.isAbandoned();
     }
 
     /** Releases the messages of a run that got no thread, because another worker may have one. */
@@ -172,24 +172,19 @@ final class HandlingWorker<T> implements Worker {
                         + reason,
                 System.nanoTime());
         intake.backOff();
-        settler.settle(run, run.messages, Settlement.release());
+        settler.settle(run, run.messages(), Settlement.release());
     }
 
     /** Ensures that no handler gets this run. */
     @GuardedBy("this")
     private void release(HandlerRun<T> run) {
-        run.finished = true;
+        run.finish();
         intake.remove(run);
     }
 
     /** Records that this many messages of the run are settled, or never will be. */
     void onSettled(HandlerRun<T> run, int messages) {
-        boolean all;
-        synchronized (this) {
-            run.settled += messages;
-            all = run.settled == run.messages.size();
-        }
-        if (all) {
+        if (run.onSettled(messages)) {
             finishRun(run);
         }
     }
@@ -197,8 +192,8 @@ final class HandlingWorker<T> implements Worker {
     /** Finishes the run and frees its slot. */
     void finishRun(HandlerRun<T> run) {
         synchronized (this) {
-            run.finished = true;
-            if (runs.remove(run) && run.handled) {
+            run.finish();
+            if (runs.remove(run) && run.isHandled()) {
                 handled--;
             }
             notifyAll();
@@ -214,10 +209,6 @@ final class HandlingWorker<T> implements Worker {
 
     synchronized boolean isClosed() {
         return closed;
-    }
-
-    synchronized boolean isAbandoned(HandlerRun<T> run) {
-        return run.abandoned;
     }
 
     @Override
@@ -280,7 +271,7 @@ final class HandlingWorker<T> implements Worker {
                 }
             }
         }
-        pending.forEach(run -> settler.settle(run, run.messages, Settlement.release()));
+        pending.forEach(run -> settler.settle(run, run.messages(), Settlement.release()));
     }
 
     @Override

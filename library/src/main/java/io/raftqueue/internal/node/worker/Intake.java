@@ -8,6 +8,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.text.Causes;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,9 +37,6 @@ final class Intake<T> {
         final int messages;
         final CompletableFuture<Deliveries<T>> response;
 
-        /** Whether its messages are no longer wanted. */
-        boolean cancelled;
-
         LeaseRequest(int messages, long waitNanos) {
             this.messages = messages;
             this.response = queue.lease(messages, waitNanos, dispatchExecutor);
@@ -55,6 +53,10 @@ final class Intake<T> {
 
     @GuardedBy("worker")
     private final Set<LeaseRequest> inFlight = new LinkedHashSet<>();
+
+    /** The requests in flight whose messages are no longer wanted. */
+    @GuardedBy("worker")
+    private final Set<LeaseRequest> cancelled = new HashSet<>();
 
     /** Messages that have not been submitted to a thread yet. */
     @GuardedBy("worker")
@@ -122,12 +124,14 @@ final class Intake<T> {
 
     private void onResponse(LeaseRequest request, @Nullable Deliveries<T> deliveries, @Nullable Throwable failure) {
         List<HandlerRun<T>> newRuns = List.of();
+        boolean wasCancelled;
         synchronized (worker) {
             inFlight.remove(request);
+            wasCancelled = cancelled.remove(request);
             if (deliveries != null) {
                 newRuns = pending.add(deliveries);
                 worker.addRuns(newRuns);
-            } else if (failure != null && !worker.isClosed() && !request.cancelled) {
+            } else if (failure != null && !worker.isClosed() && !wasCancelled) {
                 onFailure(Causes.unwrap(failure));
             }
             worker.notifyAll();
@@ -137,7 +141,7 @@ final class Intake<T> {
         }
         if (worker.isClosed()) {
             worker.releasePending();
-        } else if (request.cancelled) {
+        } else if (wasCancelled) {
             worker.releasePending(newRuns);
             requestMessages();
         } else {
@@ -259,12 +263,12 @@ final class Intake<T> {
 
     /** Releases all messages whose handler has not started, including those in flight. */
     void cancelPending() {
-        List<LeaseRequest> request;
+        List<LeaseRequest> requests;
         synchronized (worker) {
-            request = List.copyOf(inFlight);
-            request.forEach(each -> each.cancelled = true);
+            requests = List.copyOf(inFlight);
+            cancelled.addAll(requests);
         }
-        request.forEach(each -> each.response.cancel(false)); // returns their messages, unless they have just arrived
+        requests.forEach(each -> each.response.cancel(false)); // returns their messages, unless they have just arrived
         worker.releasePending();
     }
 

@@ -9,7 +9,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A worker's messages that have no thread yet, grouped into handler runs. Guarded by the worker.
+ * A worker's messages that have no thread yet, grouped into handler runs. Not thread-safe.
  *
  * @param <T> the payload type
  */
@@ -47,9 +47,7 @@ final class PendingMessages<T> {
             var message = (LeasedDelivery<T>) delivery;
             boolean alone = !isBatching() || message.isLastAttempt(settings);
             HandlerRun<T> last = runs.peekLast();
-            if (!alone && last != null && last.canAdd(message)) {
-                last.add(message);
-            } else {
+            if (alone || last == null || !last.tryAdd(message)) {
                 var run = new HandlerRun<>(worker, message, alone ? 0 : work.maxBatchSize() - 1);
                 runs.add(run);
                 newRuns.add(run);
@@ -61,7 +59,7 @@ final class PendingMessages<T> {
     /** Returns whether the last run is waiting for more messages. */
     private boolean isFilling() {
         HandlerRun<T> last = runs.peekLast();
-        return last != null && last.remainingCapacity > 0 && last.age() < work.fillNanos();
+        return last != null && last.remainingCapacity() > 0 && last.age() < work.fillNanos();
     }
 
     /** Returns the remaining fill time of the last run, or forever if no run is being filled. */
@@ -71,7 +69,9 @@ final class PendingMessages<T> {
 
     /** Returns how many messages can be accepted, given the number of free slots. */
     int wanted(int free) {
-        return free < 0 ? 0 : free * work.maxBatchSize() + (isFilling() ? runs.getLast().remainingCapacity : 0);
+        return free < 0
+                ? 0
+                : free * work.maxBatchSize() + (isFilling() ? runs.getLast().remainingCapacity() : 0);
     }
 
     /** Returns whether a run is ready to be dispatched. */

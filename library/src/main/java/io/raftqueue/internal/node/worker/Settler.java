@@ -43,10 +43,11 @@ final class Settler<T> {
      */
     void settle(HandlerRun<T> run, Settlement outcome, boolean abandoned) {
         boolean returned = outcome.kind() == Settlement.Kind.ACK;
-        List<LeasedDelivery<T>> unsettled = new ArrayList<>(run.messages.size());
+        List<LeasedDelivery<T>> messages = run.messages();
+        List<LeasedDelivery<T>> unsettled = new ArrayList<>(messages.size());
         Map<LeasedDelivery.Attempt<T>, List<LeasedDelivery<T>>> byAttempt = new LinkedHashMap<>();
         int skipped = 0;
-        for (LeasedDelivery<T> delivery : run.messages) {
+        for (LeasedDelivery<T> delivery : messages) {
             LeasedDelivery.Attempt<T> lastAttempt = delivery.lastAttempt();
             if (lastAttempt != null) {
                 byAttempt
@@ -88,7 +89,7 @@ final class Settler<T> {
             boolean retryable = cause instanceof RaftQueueException e
                     ? e.retry() != RaftQueueException.Retry.USELESS && !isFatal(cause)
                     : cause instanceof VirtualMachineError; // such as a transient OutOfMemoryError
-            if (retryable && !worker.isAbandoned(run)) {
+            if (retryable && !run.isAbandoned()) {
                 var unused =
                         timer.schedule(() -> settle(run, batch, settlement), RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
                 return;
