@@ -62,7 +62,7 @@ public final class Frames {
         return length;
     }
 
-    /** Reads the rest of the frame. Its memory is allocated when the first part arrives: see {@link FrameMemory}. */
+    /** Reads the rest of the frame. A large frame is allocated only after its first part has arrived. */
     static byte[] readPayload(DataInputStream in, int length) throws IOException {
         int crc = in.readInt();
         byte[] payload = new byte[Math.min(length, SMALL_PAYLOAD)];

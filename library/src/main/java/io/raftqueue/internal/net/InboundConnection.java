@@ -84,7 +84,7 @@ final class InboundConnection {
     /** Returns the time since the last byte was received, including bytes of an incomplete frame. */
     long idleNanos(long now) {
         KeepAlive reading = keepAlive;
-        return now - (reading == null ? lastFrameAt : reading.lastSentAt());
+        return now - (reading == null ? lastFrameAt : reading.lastActiveAt());
     }
 
     void onGreeting(long process) {

@@ -50,8 +50,8 @@ final class KeepAlive extends FilterInputStream {
         return Math.max(CommandCodec.LEVEL_1, keepAlive);
     }
 
-    /** Returns when bytes were last received, to within {@link #INTERVAL_NANOS}. */
-    long lastSentAt() {
+    /** Returns when this side last received bytes or was busy with them, to within {@link #INTERVAL_NANOS}. */
+    long lastActiveAt() {
         return lastSentAt.get();
     }
 

@@ -14,7 +14,7 @@
  * <li>{@code PeerNetwork}: the interface to the rest of a node, which the simulation also implements.
  * </ul>
  *
- * <p>Each connection has its own thread; sending never blocks. {@code internal.replica.ReplicaNetwork} passes received
+ * <p>Each connection has its own thread; sending never blocks. {@code replica.runtime.ReplicaNetwork} passes received
  * messages to the Raft thread. Invariants: a frame arrives whole or not at all, and only a member can make a node hold
  * much memory ({@code FrameMemoryTest}, {@code HostilePeerTest}) or stop reading ({@code PeerPortTest}).
  */

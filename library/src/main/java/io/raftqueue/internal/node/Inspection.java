@@ -7,6 +7,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -34,7 +35,7 @@ final class Inspection<T> {
      * state.
      */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
-        Set<io.raftqueue.internal.queue.StoredState> wanted = toStoredStates(states);
+        Set<StoredState> wanted = toStoredStates(states);
         var results = new DecodedResults<MessageStatus<T>>(queue.undecodable);
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
@@ -72,7 +73,7 @@ final class Inspection<T> {
                 reason(message.state()));
     }
 
-    static MessageStatus.@Nullable Reason reason(io.raftqueue.internal.queue.StoredState state) {
+    static MessageStatus.@Nullable Reason reason(StoredState state) {
         return switch (state) {
             case FAILED -> MessageStatus.Reason.FAILED;
             case REJECTED -> MessageStatus.Reason.REJECTED;
@@ -82,7 +83,7 @@ final class Inspection<T> {
     }
 
     /** Returns the error text for a dead letter whose consumer gave none. */
-    static @Nullable String defaultError(io.raftqueue.internal.queue.StoredState state) {
+    static @Nullable String defaultError(StoredState state) {
         return switch (state) {
             case FAILED -> "its worker gave no reason, or its last lease expired before it was settled";
             case EXPIRED -> "its time to live expired";
@@ -100,7 +101,7 @@ final class Inspection<T> {
         }
     }
 
-    static MessageState toPublicState(io.raftqueue.internal.queue.StoredState state) {
+    static MessageState toPublicState(StoredState state) {
         return switch (state) {
             case READY -> MessageState.READY;
             case LEASED -> MessageState.LEASED;
@@ -109,9 +110,9 @@ final class Inspection<T> {
         };
     }
 
-    static Set<io.raftqueue.internal.queue.StoredState> toStoredStates(Set<MessageState> states) {
-        var stored = EnumSet.noneOf(io.raftqueue.internal.queue.StoredState.class);
-        for (io.raftqueue.internal.queue.StoredState state : io.raftqueue.internal.queue.StoredState.values()) {
+    static Set<StoredState> toStoredStates(Set<MessageState> states) {
+        var stored = EnumSet.noneOf(StoredState.class);
+        for (StoredState state : StoredState.values()) {
             if (states.contains(toPublicState(state))) {
                 stored.add(state);
             }

@@ -17,7 +17,7 @@ final class LeadershipTransfer {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Supplier<NodeStatus> currentStatus;
-    private final Consumer<String> handOver;
+    private final Consumer<String> requestTransfer;
     private final ScheduledExecutorService timer;
     private final String target;
     private final long deadline;
@@ -25,12 +25,12 @@ final class LeadershipTransfer {
 
     LeadershipTransfer(
             Supplier<NodeStatus> currentStatus,
-            Consumer<String> handOver,
+            Consumer<String> requestTransfer,
             ScheduledExecutorService timer,
             String target,
             long deadline) {
         this.currentStatus = currentStatus;
-        this.handOver = handOver;
+        this.requestTransfer = requestTransfer;
         this.timer = timer;
         this.target = target;
         this.deadline = deadline;
@@ -79,7 +79,7 @@ final class LeadershipTransfer {
             done.completeExceptionally(new OutcomeUnknownException(
                     target + " did not become the leader in time, but still may; a retry is safe (" + status + ")"));
         } else {
-            handOver.accept(target);
+            requestTransfer.accept(target);
             var unused = timer.schedule(this::poll, POLL_INTERVAL_NANOS, TimeUnit.NANOSECONDS);
         }
     }

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A message that this node leased for a worker.
+ * A message that this node leased, for a worker or for a caller of {@code lease}.
  *
  * @param <T> the payload type
  */
@@ -226,7 +226,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
             nack();
         } catch (RaftQueueException e) {
             LOG.warn(
-                    "message {} of queue {} was not settled: it will be redelivered when its lease " + "expires",
+                    "message {} of queue {} was not settled: it will be redelivered when its lease expires",
                     id(),
                     fetched.queue(),
                     e);

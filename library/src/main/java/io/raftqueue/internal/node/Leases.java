@@ -67,8 +67,8 @@ final class Leases<T> implements WorkSource<T> {
         return node.receipts.write(queueUid, delivery);
     }
 
-    Message<T> decoded(FetchedMessage taken) {
-        EncodedMessage encoded = taken.encoded();
+    Message<T> decoded(FetchedMessage fetched) {
+        EncodedMessage encoded = fetched.encoded();
         return queue.decoded(encoded, "it is leased, will be delivered again unless it is settled, and");
     }
 
@@ -103,9 +103,9 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     /** Wraps the messages that one caller leased. */
-    Deliveries<T> deliveries(List<FetchedMessage> taken) {
+    Deliveries<T> deliveries(List<FetchedMessage> fetched) {
         return new Batch(
-                taken.stream().map(item -> new LeasedMessage<>(this, item)).toList());
+                fetched.stream().map(item -> new LeasedMessage<>(this, item)).toList());
     }
 
     /** Settles deliveries of the queue with this uid, and returns the positions of the stale ones. */
@@ -144,8 +144,8 @@ final class Leases<T> implements WorkSource<T> {
 
     private CompletableFuture<Result> submit(
             long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
-        UnaryOperator<Command> place = queue.nextPosition();
-        CompletableFuture<Result> response = queue.submit(command(queueUid, deliveries, settlement), place);
+        UnaryOperator<Command> position = queue.nextPosition();
+        CompletableFuture<Result> response = queue.submit(command(queueUid, deliveries, settlement), position);
         if (settlement.error() == null) {
             return response;
         }
@@ -153,7 +153,7 @@ final class Leases<T> implements WorkSource<T> {
         return response.exceptionallyCompose(failure -> Causes.unwrap(failure) instanceof StorageFullException
                 ? queue.submit(
                         command(queueUid, deliveries, new Settlement(settlement.kind(), settlement.time(), null)),
-                        place)
+                        position)
                 : CompletableFuture.failedFuture(failure));
     }
 
@@ -185,7 +185,7 @@ final class Leases<T> implements WorkSource<T> {
     private Command nack(
             long queueUid,
             List<DeliveryCommand.Delivery> deliveries,
-            NackType settleAttempt,
+            NackType type,
             long delayMillis,
             @Nullable String error) {
         MessageBody text = error == null
@@ -196,7 +196,7 @@ final class Leases<T> implements WorkSource<T> {
                         Map.of(),
                         System.currentTimeMillis(),
                         null);
-        return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, settleAttempt, delayMillis, text);
+        return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, type, delayMillis, text);
     }
 
     /** Logs the reason if this settlement dead-lettered the message. */
@@ -206,7 +206,7 @@ final class Leases<T> implements WorkSource<T> {
         if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(settings()))) {
             deadLetters.add(
                     "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
-                            + (rejected ? "it was rejected" : "it reached the delivery limit of " + count + "")
+                            + (rejected ? "it was rejected" : "it reached the delivery limit of " + count)
                             + (settlement.error() == null ? "" : ": " + settlement.error()),
                     System.nanoTime());
         }
@@ -285,7 +285,7 @@ final class Leases<T> implements WorkSource<T> {
                     settle(entry.getKey(), group.stream().map(parsed::get).toList(), settlement);
             all = all.thenCombine(stale, (before, positions) -> {
                 List<String> joined = new ArrayList<>(before);
-                positions.forEach(place -> joined.add(group.get(place)));
+                positions.forEach(position -> joined.add(group.get(position)));
                 return List.copyOf(joined);
             });
         }
@@ -329,7 +329,7 @@ final class Leases<T> implements WorkSource<T> {
                         }
                         throw refused.reason() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()
-                                        + " was already acknowledged with different sends: only those were " + "sent")
+                                        + " was already acknowledged with different sends: only those were sent")
                                 : new QueueFullException("message " + delivery.id() + " of queue " + queue.name()
                                         + " was not acknowledged, and nothing was sent: one of the target "
                                         + "queues is full, or there are too many queues");
@@ -384,10 +384,9 @@ final class Leases<T> implements WorkSource<T> {
 
         @Override
         public void close() {
-            boolean anyAccessed = leased.stream()
-                    .anyMatch(item ->
-                            item.payloadAccessed); // releasing them all would let the caller lease them again in a
-            // tight loop
+            // Unread messages are released. If none was read, all are nacked, or the caller could lease them in a tight
+            // loop.
+            boolean anyAccessed = leased.stream().anyMatch(item -> item.payloadAccessed);
             List<LeasedMessage<T>> unsettled =
                     leased.stream().filter(item -> !item.settled).toList();
             try {
@@ -403,7 +402,7 @@ final class Leases<T> implements WorkSource<T> {
                         Settlement.release());
             } catch (RaftQueueException e) {
                 LOG.warn(
-                        "messages of queue {} were not settled: they will be redelivered when their " + "leases expire",
+                        "messages of queue {} were not settled: they will be redelivered when their leases expire",
                         queue.name(),
                         e);
             }

@@ -123,10 +123,8 @@ final class ListenerRelay implements NodeListener {
         long now = System.nanoTime();
         Long last = lastQueueFullNanos.get(queue);
         if (last == null || now - last >= QUEUE_FULL_INTERVAL_NANOS) {
-            lastQueueFullNanos
-                    .values()
-                    .removeIf(reportedAt ->
-                            now - reportedAt >= QUEUE_FULL_INTERVAL_NANOS); // do not leak entries for deleted queues
+            // Do not leak entries for deleted queues.
+            lastQueueFullNanos.values().removeIf(reportedAt -> now - reportedAt >= QUEUE_FULL_INTERVAL_NANOS);
             lastQueueFullNanos.put(queue, now);
             dispatchCoalesced("full " + queue, listener -> listener.queueFull(queue));
         }

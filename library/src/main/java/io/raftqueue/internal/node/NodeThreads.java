@@ -45,7 +45,7 @@ final class NodeThreads implements Executor, AutoCloseable {
             try {
                 readers.execute(task);
             } catch (RejectedExecutionException e) {
-                named("last-words").newThread(task).start(); // closed, but the caller must still get a result
+                named("late-reader").newThread(task).start(); // closed, but the caller must still get a result
             }
         };
     }

@@ -149,7 +149,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     /**
-     * Starts a node on a different backend. For tests.
+     * Starts a node with an explicit backend and memory limit. Visible for tests.
      *
      * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
      */
@@ -167,7 +167,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         traces.enable(tracing);
     }
 
-    /** Runs {@code action} at the beginning of {@link #close()}. */
+    /** Runs {@code action} during {@link #close()}, after the workers have drained and before the backend closes. */
     public void whenClosed(Runnable action) {
         whenClosed.add(action);
     }
@@ -538,7 +538,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))
-                        + " belongs to a message with different content, sent within the deduplication " + "window of "
+                        + " belongs to a message with different content, sent within the deduplication window of "
                         + TimeText.of(settings(queue).deduplicationWindow()));
             case TOO_MANY_KEYS ->
                 new OverloadedException("not applied: nothing was sent to queue " + queue

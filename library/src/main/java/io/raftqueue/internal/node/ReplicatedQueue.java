@@ -237,7 +237,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     SendingCommand.TargetedSend to(T payload, SendOptions options) {
         if (options.key() != null) {
             throw new IllegalArgumentException(
-                    "a message sent with an ack has no key: the ack is applied only once, and so are its " + "sends");
+                    "a message sent with an ack has no key: the ack is applied only once, and so are its sends");
         }
         return new SendingCommand.TargetedSend(name, sending(payloads.encode(payload, options), options));
     }
@@ -369,8 +369,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             int max,
             long waitNanos,
             Executor completionExecutor,
-            Function<List<FetchedMessage>, R> response) {
-        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, completionExecutor, response);
+            Function<List<FetchedMessage>, R> converter) {
+        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, completionExecutor, converter);
         node.consumers.enter(name, mode, caller, waitNanos);
         return caller;
     }
@@ -448,10 +448,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     @Override
-    public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement mode) {
+    public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement settlement) {
         return async(() -> {
             handle.checkOpen();
-            return leases.settle(receipts, mode);
+            return leases.settle(receipts, settlement);
         });
     }
 

@@ -106,15 +106,14 @@ final class SettledDeliveries {
 
     /** Records that a message was removed, by an ack of its latest delivery or for another reason. */
     void onRemoved(long queue, TrackedMessage message, boolean acknowledged) {
-        boolean first = !message.redelivered
-                && message.bodyQueue == queue; // a message with a moved body may have been taken and returned
+        // A message with a moved body may have been taken and returned.
+        boolean first = !message.redelivered && message.bodyQueue == queue;
         if (message.entry == 0 || (acknowledged && first && needsNoRecord(queue, message.entry))) {
             return;
         }
         int offset = records.find(queue, message.id);
-        if (offset < 0
-                || records.entry(offset)
-                        != message.entry) { // otherwise it was acknowledged with sends and already has a record
+        // An ack with sends has already added its record.
+        if (offset < 0 || records.entry(offset) != message.entry) {
             watermarks.computeIfAbsent(queue, uid -> new Watermarks());
             add(queue, message.id, acknowledged ? message.entry : -message.entry, 0, List.of());
         }

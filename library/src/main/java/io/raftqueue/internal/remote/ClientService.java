@@ -52,7 +52,7 @@ public final class ClientService {
     /** The maximum bytes that one command may fetch, unless its first message is larger. */
     static final long MAX_FETCH_BYTES = 4 << 20;
 
-    /** The maximum body bytes included in a listing. The client requests the remaining bodies individually. */
+    /** A listing includes bodies until they exceed this size. The client requests the others individually. */
     private static final int MAX_BROWSE_BYTES = 1 << 20;
 
     private static final int MAX_BROWSE_MESSAGES = 4_096;
@@ -408,9 +408,8 @@ public final class ClientService {
             try {
                 checkStatsAccess(permissions, queue);
                 queues.add(queue);
-            } catch (
-                    NotAllowedException
-                            rejection) { // fails only this queue, because the others belong to other callers
+            } catch (NotAllowedException rejection) {
+                // Fails only this queue, because the others belong to other callers.
                 refused.put(i + 1, ClientFailure.of(rejection));
             }
         }

@@ -342,7 +342,7 @@ final class RequestSender {
                 fail(
                         call,
                         new OutcomeUnknownException("outcome unknown: it was sent " + reply.attempts()
-                                + " times, and the cluster no longer has its result; it may have been " + "applied"));
+                                + " times, and the cluster no longer has its result; it may have been applied"));
             } else if (result instanceof Result.Refused refused && refused.reason() == Result.Refusal.PASSED_OVER) {
                 call.fail(ClientService.skippedException());
             } else if (!call.caller.complete(result)) {
@@ -372,8 +372,8 @@ final class RequestSender {
                 try {
                     long unused = idle.awaitNanos(remaining);
                 } catch (InterruptedException e) {
-                    interrupted =
-                            true; // services are often stopped by interrupt, and their sends still get the full timeout
+                    // Services are often stopped by interrupt, and their sends still get the full timeout.
+                    interrupted = true;
                 }
             }
             if (interrupted) {

@@ -277,12 +277,12 @@ final class Servers implements AutoCloseable {
             case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
             default -> ClientFailure.Kind.UNAVAILABLE;
         };
-        if (kind == ClientFailure.Kind.TOO_LARGE
-                && outcomeUnknown) { // a retry would never succeed, and would block all later requests
+        if (kind == ClientFailure.Kind.TOO_LARGE && outcomeUnknown) {
+            // A retry would never succeed, and would block all later requests.
             return rejectedOnRetry("HTTP " + status + ": " + detail);
         } else if (kind == ClientFailure.Kind.UNAVAILABLE || outcomeUnknown) {
-            boolean open = ErrorResponses.isOutcomeUnknown(status, problem(response, "type", ""));
-            throw new AttemptFailure("HTTP " + status + ": " + detail, open);
+            boolean mayBeApplied = ErrorResponses.isOutcomeUnknown(status, problem(response, "type", ""));
+            throw new AttemptFailure("HTTP " + status + ": " + detail, mayBeApplied);
         }
         lastError = kind == ClientFailure.Kind.NOT_ALLOWED ? detail : "";
         return new ClientFailure(kind, "not applied: " + detail).exception();
@@ -291,7 +291,7 @@ final class Servers implements AutoCloseable {
     /** A rejection reveals nothing about an earlier attempt whose response was lost. */
     static OutcomeUnknownException rejectedOnRetry(String reason) {
         return new OutcomeUnknownException(
-                "outcome unknown: it may have been applied, but the response was lost; the retry was " + "rejected ("
+                "outcome unknown: it may have been applied, but the response was lost; the retry was rejected ("
                         + reason + ")");
     }
 

@@ -124,8 +124,8 @@ public final class LocalConsumers {
 
     /** Stops accepting callers and starting takes. Takes in flight may still serve their callers. */
     public void stop(Supplier<RuntimeException> reason) {
-        if (!lifecycle
-                .isStopped()) { // keep an earlier failure, which is more informative than the close that follows it
+        // Keep an earlier failure, which is more informative than the close that follows it.
+        if (!lifecycle.isStopped()) {
             lifecycle.stop(reason);
         }
         waitQueues.values().forEach(callers -> callers.stop(caller -> true, reason));
