@@ -83,7 +83,7 @@
                 <include>io/raftqueue/simulation/**</include>
                 <include>io/raftqueue/pages/**</include>
                 <include>io/raftqueue/benchmark/Load*</include>
-                <include>io/raftqueue/benchmark/Turns*</include>
+                <include>io/raftqueue/benchmark/InterleavedComparison*</include>
                 <include>META-INF/services/**</include>
               </includes>
             </configuration>
