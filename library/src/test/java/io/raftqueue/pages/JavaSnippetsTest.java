@@ -102,7 +102,7 @@ class JavaSnippetsTest {
             String program = new FreeAddresses()
                     .free(example.text())
                     .replaceAll("\\.to\\(\"http:[^)]*\\)", ".to(server())")
-                    .replace("Path.of(", "place(")
+                    .replace("Path.of(", "tempPath(")
                     .replace("System.getenv(", "environment(")
                     .replace("worker.join()", "stop(worker)");
             sources.add(Files.writeString(

@@ -45,7 +45,7 @@ public interface ClusterMember {
      * eligible. {@link #status} reports the outcome.
      */
     default void transferLeadership(String id) {
-        throw new UnsupportedOperationException("handOver");
+        throw new UnsupportedOperationException("transferLeadership");
     }
 
     /** See {@link io.raftqueue.RaftNode#snapshot}. */

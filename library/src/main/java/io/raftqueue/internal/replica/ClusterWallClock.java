@@ -194,8 +194,8 @@ final class ClusterWallClock {
 
     /** Persists the latest time durably. Call it after the Raft thread has stopped. */
     void close() {
-        if (latest == null) { // a first run may stop before its next tick, and without a record its downtime would not
-            // count
+        // A first run may stop before its next tick, and without a record its downtime would not count.
+        if (latest == null) {
             writing = true; // suppresses the background write; the record is written below
             tick(core.now());
         }

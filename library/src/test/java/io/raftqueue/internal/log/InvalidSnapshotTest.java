@@ -71,8 +71,8 @@ class InvalidSnapshotTest {
         "1, 11, 14, queue 1 with messages 11 to 13", // duplicate uid
         "2, -1, 14, queue 2 with messages -1 to 13",
         "2, 15, 14, queue 2 with messages 15 to 13",
-        "2, 0, 9223372036854775807, queue 2 with messages 0 to 9223372036854775806" // overflows when added to the first
-        // queue
+        // Overflows when added to the first queue.
+        "2, 0, 9223372036854775807, queue 2 with messages 0 to 9223372036854775806"
     })
     void everyQueueIsValidated(long uid, long head, long next, String reason) {
         SnapshotFile file = new SnapshotFile(

@@ -63,8 +63,8 @@ final class LoadSchedule {
             int queues,
             double takeRatio) {
         static Parameters draw(Kind kind, RandomGenerator random) {
-            if (kind == Kind.HANGING_DISK) { // write less than a segment during the stall, because creating a segment
-                // blocks on the disk
+            // Write less than a segment during the stall, because creating a segment blocks on the disk.
+            if (kind == Kind.HANGING_DISK) {
                 return new Parameters(kind, 12_500_000L, random.nextInt(100), 100, 0, 0.02, 1 << 12, 4, 0.5);
             }
             boolean documents = kind == Kind.NOTES || kind == Kind.SATURATED || kind == Kind.ABSENCE;

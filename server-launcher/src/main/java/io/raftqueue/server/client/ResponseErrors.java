@@ -46,8 +46,8 @@ final class ResponseErrors {
 
     private static String remedy(NodeClient.Response response) {
         return switch (String.valueOf(response.problem())) {
-            case "queue-full" -> // also returned for too many queues or idempotency keys, where the detail already has
-                // the remedy
+            // Also returned for too many queues or idempotency keys, where the detail already has the remedy.
+            case "queue-full" ->
                 response.detail().contains(" is full: ")
                         ? "; consume messages, or use \"queue set\" to raise maxMessages or maxBytes"
                         : "";

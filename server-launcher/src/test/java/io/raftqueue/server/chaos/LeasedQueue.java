@@ -201,8 +201,8 @@ final class LeasedQueue {
         if (!stale && response.status() != 204) {
             history.violation("a delivery was settled by " + action + " and returned " + response);
         } else if (!stale
-                || !client.retried) { // a retry of a request that was applied without a response may be reported as
-            // stale
+                // A retry of a request that was applied without a response may be reported as stale.
+                || !client.retried) {
             checker.onSettled(delivery, stale, System.nanoTime());
         }
     }
