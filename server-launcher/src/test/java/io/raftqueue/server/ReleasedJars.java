@@ -11,6 +11,6 @@ final class ReleasedJars {
     static Path of(String release) {
         Path jar = Path.of(System.getProperty("releases", "../target/releases"), release + ".jar");
         Prerequisites.require(Files.exists(jar), jar + ", which .ci/releases builds");
-        return jar.toAbsolutePath();
+        return jar.toAbsolutePath().normalize();
     }
 }
