@@ -56,6 +56,15 @@ public interface QueueBackend extends AutoCloseable {
     }
 
     /**
+     * Returns whether a command that another thread submits now could overtake one that the current thread has
+     * submitted. If so, a command that must follow the current thread's, such as a handler's acknowledgement, has to
+     * be submitted on this thread. Always false for a member, which applies all commands in submission order.
+     */
+    default boolean hasPendingCallsOnThisThread() {
+        return false;
+    }
+
+    /**
      * The highest level of commands that every member can read, 1 while that of one is unknown. Callers use it only
      * to choose between a command and its older equivalent. Never blocks.
      */
