@@ -1,7 +1,7 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.ConnectedClient;
-import io.raftqueue.internal.remote.ServerAddresses;
 import io.raftqueue.internal.tls.ClientTrust;
 import java.time.Duration;
 import java.util.Arrays;
@@ -25,8 +25,9 @@ public final class RaftQueueClientBuilder {
     RaftQueueClientBuilder() {}
 
     /**
-     * Sets the HTTP addresses of the cluster's nodes, such as {@code https://queue1:3000} or {@code localhost:3000}. An
-     * argument may be a comma-separated list. One address is enough, but list all nodes to allow failover.
+     * Sets the HTTP addresses of the cluster's nodes, such as {@code https://queue1:3000} or {@code localhost:3000}, or
+     * that of a proxy, such as {@code https://example.com/queue}. An argument may be a comma-separated list. One
+     * address is enough, but to allow failover list all nodes, or use a DNS name that resolves to all of them.
      */
     public RaftQueueClientBuilder to(String... servers) {
         this.servers = SetterChecks.once("to", this.servers, ServerAddresses.parse(Arrays.asList(servers)));
@@ -96,7 +97,7 @@ public final class RaftQueueClientBuilder {
         Supplier<@Nullable String> tokenSupplier = token == null ? () -> null : token;
         var client = new ConnectedClient(
                 servers.all(),
-                servers.https() ? ClientTrust.context(tls) : null,
+                servers.https() ? ClientTrust.of(tls) : null,
                 tokenSupplier,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,

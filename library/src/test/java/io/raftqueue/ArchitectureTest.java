@@ -169,6 +169,7 @@ class ArchitectureTest {
                         INTERNAL + "queue..",
                         INTERNAL + "replica..",
                         INTERNAL + "remote..",
+                        INTERNAL + "httpclient..",
                         INTERNAL + "net..",
                         INTERNAL + "settings..",
                         "javax.crypto..",

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.httpclient;
 
-import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.util.Deque;
@@ -13,6 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +24,8 @@ public final class ConnectionPool implements AutoCloseable {
 
     private record Idle(ServerConnection connection, long since) {}
 
-    private final HostPort server;
-    private final @Nullable SSLContext tls;
+    private final ServerAddress server;
+    private final @Nullable Supplier<SSLContext> tls;
     private final ScheduledExecutorService timer;
     private final Set<ServerConnection> open = ConcurrentHashMap.newKeySet();
 
@@ -39,16 +39,16 @@ public final class ConnectionPool implements AutoCloseable {
     /**
      * Creates a pool that connects lazily.
      *
-     * @param tls null for plain HTTP
+     * @param tls called for each new connection; null for plain HTTP
      * @param timer times out requests and idle connections; it should remove cancelled tasks
      */
-    public ConnectionPool(HostPort server, @Nullable SSLContext tls, ScheduledExecutorService timer) {
+    public ConnectionPool(ServerAddress server, @Nullable Supplier<SSLContext> tls, ScheduledExecutorService timer) {
         this.server = server;
         this.tls = tls;
         this.timer = timer;
     }
 
-    public HostPort server() {
+    public ServerAddress server() {
         return server;
     }
 
@@ -115,7 +115,7 @@ public final class ConnectionPool implements AutoCloseable {
             if (closed) { // if closed later, close() finds this connection
                 throw new IOException("the client is closed");
             }
-            connection.open(tls, failedConnects.get());
+            connection.open(tls == null ? null : tls.get(), failedConnects.get());
         } catch (IOException | RuntimeException e) {
             failedConnects.incrementAndGet();
             throw new NotSentException(e instanceof IOException failure ? connection.translate(failure) : e);
@@ -152,10 +152,15 @@ public final class ConnectionPool implements AutoCloseable {
      * Closes the idle connections, so that the next request opens a new one, which a load balancer may route to another
      * server.
      */
-    public void discardIdle() {
+    public void failOver() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
         }
+    }
+
+    /** Returns how many addresses the host had when it was last resolved; at least 1. */
+    public int addressCount() {
+        return 1;
     }
 
     private void discard(ServerConnection connection) {

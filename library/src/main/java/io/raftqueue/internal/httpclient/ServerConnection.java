@@ -36,14 +36,17 @@ final class ServerConnection {
     private static final int CHUNK_BYTES = 128 << 10;
 
     private final HostPort server;
+    private final String authority;
     private final SocketChannel channel = SocketChannel.open();
-    private String prefix = "";
+    private String prefix;
     private InputStream in = InputStream.nullInputStream();
     private OutputStream out = OutputStream.nullOutputStream();
     private volatile boolean timedOut;
 
-    ServerConnection(HostPort server) throws IOException {
-        this.server = server;
+    ServerConnection(ServerAddress address) throws IOException {
+        this.server = address.hostPort();
+        this.authority = address.authority();
+        this.prefix = address.pathPrefix();
     }
 
     /**
@@ -74,7 +77,7 @@ final class ServerConnection {
             }
             socket = startTls(socket, tls);
         } else if (proxy != null) {
-            prefix = "http://" + server;
+            prefix = "http://" + authority + prefix;
         }
         in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
         out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
@@ -91,7 +94,8 @@ final class ServerConnection {
     }
 
     private void tunnel(Socket socket, HostPort proxy) throws IOException {
-        socket.getOutputStream().write(head(new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0])));
+        var connect = new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0]);
+        socket.getOutputStream().write(connect.head("", server.toString()).getBytes(StandardCharsets.US_ASCII));
         int status = ResponseHead.read(socket.getInputStream()).status();
         if (status >= 300) {
             throw new ConnectException("proxy " + proxy + " responds with HTTP " + status
@@ -109,7 +113,7 @@ final class ServerConnection {
     }
 
     private byte[] head(HttpRequest request) {
-        return request.head(prefix, server.toString()).getBytes(StandardCharsets.US_ASCII);
+        return request.head(prefix, authority).getBytes(StandardCharsets.US_ASCII);
     }
 
     ResponseHead exchange(HttpRequest request) throws IOException {

@@ -6,9 +6,9 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.RemoteReplica;
-import io.raftqueue.internal.text.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,8 +30,8 @@ public final class ConnectedClient implements RaftQueueClient {
      * @param tls null for plain HTTP
      */
     public ConnectedClient(
-            List<HostPort> servers,
-            @Nullable SSLContext tls,
+            List<ServerAddress> servers,
+            @Nullable Supplier<SSLContext> tls,
             Supplier<@Nullable String> token,
             Duration deadline,
             int maxMessageBytes,

@@ -6,6 +6,7 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
@@ -19,7 +20,6 @@ import io.raftqueue.internal.remote.Servers.ServerReply;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
-import io.raftqueue.internal.text.HostPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -89,8 +89,8 @@ public final class RemoteReplica implements QueueBackend {
     public RemoteReplica(
             String name,
             Duration deadline,
-            List<HostPort> servers,
-            @Nullable SSLContext tls,
+            List<ServerAddress> servers,
+            @Nullable Supplier<SSLContext> tls,
             Supplier<@Nullable String> token) {
         this.name = name;
         this.deadline = deadline;

@@ -10,9 +10,9 @@ import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.LimitedWarnings;
-import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.io.IOException;
 import java.util.List;
@@ -86,8 +86,8 @@ final class Servers implements AutoCloseable {
      */
     Servers(
             String name,
-            List<HostPort> servers,
-            @Nullable SSLContext context,
+            List<ServerAddress> servers,
+            @Nullable Supplier<SSLContext> context,
             Supplier<@Nullable String> token,
             ScheduledExecutorService timer) {
         this.servers = servers.stream()
@@ -297,7 +297,7 @@ final class Servers implements AutoCloseable {
 
     private void failOver(int server, String reason) {
         lastError = servers.get(server).server() + ": " + reason;
-        servers.get(server).discardIdle();
+        servers.get(server).failOver();
         if (Math.floorMod(current, servers.size()) == server) {
             current = server + 1;
         }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,12 @@ import org.jspecify.annotations.Nullable;
 /** Builds the SSL context that decides which server certificates a client trusts. */
 public final class ClientTrust {
     private ClientTrust() {}
+
+    /** Returns the source of the SSL context for each new connection. */
+    public static Supplier<SSLContext> of(@Nullable Tls tls) {
+        SSLContext context = context(tls);
+        return () -> context;
+    }
 
     /**
      * Returns a client's SSL context.

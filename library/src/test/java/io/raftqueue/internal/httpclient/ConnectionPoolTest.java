@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Tls;
-import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.simulation.FreePorts;
@@ -21,12 +20,10 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
@@ -44,9 +41,10 @@ class ConnectionPoolTest {
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
     private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
     private final ConnectionPool pool =
-            new ConnectionPool(new HostPort("127.0.0.1", server.getLocalPort()), null, threads);
+            new ConnectionPool(address("127.0.0.1:" + server.getLocalPort()), null, threads);
     private final ProxySelector defaultProxies = ProxySelector.getDefault();
     private final List<String> requests = new CopyOnWriteArrayList<>();
+    private final List<String> hosts = new CopyOnWriteArrayList<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicInteger ended = new AtomicInteger();
 
@@ -60,6 +58,10 @@ class ConnectionPoolTest {
         threads.shutdownNow();
     }
 
+    private static ServerAddress address(String text) {
+        return ServerAddresses.parse(List.of(text)).all().get(0);
+    }
+
     private void respondWith(String bytes, boolean closes) {
         threads.execute(() -> {
             while (!server.isClosed()) {
@@ -67,7 +69,7 @@ class ConnectionPoolTest {
                     connections.incrementAndGet();
                     do {
                         requests.add(ResponseHead.line(client.getInputStream()));
-                        Map<String, String> unused = ResponseHead.fields(client.getInputStream());
+                        hosts.add(ResponseHead.fields(client.getInputStream()).get("host"));
                         client.getOutputStream().write(bytes.getBytes(ISO_8859_1));
                     } while (!closes);
                 } catch (IOException e) {
@@ -146,7 +148,7 @@ class ConnectionPoolTest {
 
     @Test
     void refusedConnectionIsNotSent() {
-        try (var unreachable = new ConnectionPool(new HostPort("127.0.0.1", FreePorts.one()), null, threads)) {
+        try (var unreachable = new ConnectionPool(address("127.0.0.1:" + FreePorts.one()), null, threads)) {
             assertThatThrownBy(() -> get(unreachable, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
                     .isInstanceOf(NotSentException.class);
         }
@@ -162,7 +164,7 @@ class ConnectionPoolTest {
         Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
         Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
+                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), threads)) {
             var unused = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -184,7 +186,7 @@ class ConnectionPoolTest {
         Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
         Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.context(Tls.trust(ca)), threads)) {
+                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), threads)) {
             var read = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -206,6 +208,26 @@ class ConnectionPoolTest {
     }
 
     @Test
+    void pathPrefixIsPrepended() throws IOException {
+        respondWith(HELLO, true);
+        try (var prefixed = new ConnectionPool(address(pool.server() + "/queue/"), null, threads)) {
+            assertThat(get(prefixed, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
+        }
+        assertThat(requests).containsExactly("GET /queue/ HTTP/1.1");
+        assertThat(hosts).containsExactly(pool.server().toString());
+    }
+
+    @Test
+    void hostHeaderOmitsDefaultPort() throws IOException {
+        ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
+        respondWith(HELLO, true);
+        try (var proxied = new ConnectionPool(address("http://queue.invalid"), null, threads)) {
+            assertThat(get(proxied, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
+        }
+        assertThat(hosts).containsExactly("queue.invalid");
+    }
+
+    @Test
     void headerInjectionIsRejected() {
         assertThatThrownBy(() -> new HttpRequest("GET", "/", List.of("A", "secret\r\nB: c"), new byte[0]))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -217,15 +239,16 @@ class ConnectionPoolTest {
     void theProxyOfTheJvmIsUsed() throws Exception {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
         respondWith("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", true);
-        var behind = new HostPort("queue_1.invalid", 3000);
+        var behind = address("queue_1.invalid:3000/queue");
         try (var plain = new ConnectionPool(behind, null, threads);
-                var secure = new ConnectionPool(behind, SSLContext.getDefault(), threads)) {
+                var secure = new ConnectionPool(behind, ClientTrust.of(null), threads)) {
             assertThat(get(plain, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("no");
             assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
                     .isInstanceOf(NotSentException.class)
                     .hasMessageContaining("responds with HTTP 403");
         }
         assertThat(requests)
-                .containsExactly("GET http://queue_1.invalid:3000/ HTTP/1.1", "CONNECT queue_1.invalid:3000 HTTP/1.1");
+                .containsExactly(
+                        "GET http://queue_1.invalid:3000/queue/ HTTP/1.1", "CONNECT queue_1.invalid:3000 HTTP/1.1");
     }
 }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.simulation.FreePorts;

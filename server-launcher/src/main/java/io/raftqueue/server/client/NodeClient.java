@@ -10,6 +10,7 @@ import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
 import java.io.EOFException;
 import java.io.IOException;
@@ -186,7 +187,10 @@ public final class NodeClient {
             headers.addAll(List.of("Authorization", "Bearer " + token));
         }
         try {
-            return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
+            return pools.computeIfAbsent(
+                            node,
+                            server -> new ConnectionPool(
+                                    ServerAddress.of(server, tls != null), tls == null ? null : () -> tls, TIMER))
                     .send(
                             new HttpRequest(method, path, headers, body),
                             (int) Math.min(Integer.MAX_VALUE, requestTimeout.toMillis()),
