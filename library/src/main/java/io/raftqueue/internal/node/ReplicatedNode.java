@@ -42,6 +42,7 @@ import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
@@ -185,6 +186,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     @Override
     public <T> RaftQueue<T> withInlineCallbacks(RaftQueue<T> queue) {
         return ((ReplicatedQueue<T>) queue).withInlineCallbacks();
+    }
+
+    @Override
+    public <T> RaftQueue<T> withWorkerLease(RaftQueue<T> queue, Duration lease) {
+        return ((ReplicatedQueue<T>) queue).withWorkerLease(lease);
     }
 
     @Override
@@ -516,7 +522,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
      */
     IllegalArgumentException expiresBeforeDelivery(String queue, int number) {
         QueueSettings defaults = settings(queue);
-        return new IllegalArgumentException("nothing was sent to queue " + queue
+        return new ExpiresBeforeDeliveryException("nothing was sent to queue " + queue
                 + ": " + Payloads.describe(number, "a message")
                 + " would expire after its time to live, before it can be received after its delay; both"
                 + " count from the send, and are the queue's (" + TimeText.of(defaults.timeToLive()) + " and "

@@ -84,8 +84,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** Tags this handle's commands with the client's session and request number, if it supplied them. */
     private final Supplier<UnaryOperator<Command>> numbering;
 
+    /** How this handle's workers lease. */
+    private final FetchMode workerMode;
+
     ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, HandleState handle) {
-        this(node, name, payloads, timeout, handle, node.threads, UnaryOperator::identity);
+        this(node, name, payloads, timeout, handle, node.threads, FetchMode.LEASE, UnaryOperator::identity);
     }
 
     private ReplicatedQueue(
@@ -95,7 +98,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             Duration timeout,
             HandleState handle,
             Executor completionExecutor,
+            FetchMode workerMode,
             Supplier<UnaryOperator<Command>> numbering) {
+        this.workerMode = workerMode;
         this.numbering = numbering;
         this.node = node;
         this.name = name;
@@ -444,7 +449,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, Executor completionExecutor) {
-        return fetchAsync(FetchMode.LEASE, max, waitNanos, completionExecutor, leases::deliveries);
+        return fetchAsync(workerMode, max, waitNanos, completionExecutor, leases::deliveries);
     }
 
     @Override
@@ -602,18 +607,30 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException(
                     "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }
-        return new ReplicatedQueue<>(node, name, payloads, deadline, handle, completionExecutor, numbering);
+        return new ReplicatedQueue<>(node, name, payloads, deadline, handle, completionExecutor, workerMode, numbering);
     }
 
     RaftQueue<T> withInlineCallbacks() {
         return new ReplicatedQueue<>(
-                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, Runnable::run, numbering);
+                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, Runnable::run, workerMode, numbering);
+    }
+
+    RaftQueue<T> withWorkerLease(Duration lease) {
+        return new ReplicatedQueue<>(
+                node,
+                name,
+                payloads,
+                Duration.ofNanos(timeoutNanos),
+                handle,
+                completionExecutor,
+                FetchMode.lease(lease),
+                numbering);
     }
 
     RaftQueue<T> numbered(long session, long request) {
         var positions = new AtomicInteger();
         return new ReplicatedQueue<>(
-                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, completionExecutor, () -> {
+                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, completionExecutor, workerMode, () -> {
                     int position = positions.getAndIncrement();
                     return command -> new ClientCommand(session, request, position, command);
                 });

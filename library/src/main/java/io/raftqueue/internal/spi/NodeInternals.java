@@ -4,6 +4,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.remote.ClientService;
 import io.raftqueue.internal.tls.NodeTls;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,11 @@ public interface NodeInternals {
      */
     default <T> RaftQueue<T> withInlineCallbacks(RaftQueue<T> queue) {
         return queue;
+    }
+
+    /** Returns a view of one of this node's queues whose workers lease for this duration instead of the queue's. */
+    default <T> RaftQueue<T> withWorkerLease(RaftQueue<T> queue, Duration lease) {
+        throw new UnsupportedOperationException("withWorkerLease");
     }
 
     /**

@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Parses messages and their options: a single message from headers and parameters, or several from JSON. */
-final class SendJson {
+public final class SendJson {
     /**
      * One of several headers that {@code fetch} joined. Any further equals sign or comma is treated as part of a value.
      */
@@ -42,7 +42,7 @@ final class SendJson {
     private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
     /** A message with its queue, if the request named one, and its options. */
-    record Outgoing(EncodedMessage message, @Nullable String queue, SendOptions options) {}
+    public record Outgoing(EncodedMessage message, @Nullable String queue, SendOptions options) {}
 
     private SendJson() {}
 
@@ -161,7 +161,7 @@ final class SendJson {
     /**
      * @param number the position of this message, for error messages
      */
-    static Outgoing parseOutgoing(int number, byte[] json, boolean toQueue) throws IOException {
+    public static Outgoing parseOutgoing(int number, byte[] json, boolean toQueue) throws IOException {
         try {
             return parseOutgoing(members("it", json), toQueue);
         } catch (IOException | IllegalArgumentException e) {
@@ -198,9 +198,8 @@ final class SendJson {
         byte[] payload = members.remove("payload");
         String base64 = text("payloadBase64", members.remove("payloadBase64"));
         String declaredType = text("contentType", members.remove("contentType"));
-        if (declaredType != null
-                && !QueueRoutes.CONTENT_TYPE.matcher(declaredType).matches()) {
-            throw new IOException("contentType must be at most 255 printable ASCII characters");
+        if (declaredType != null) {
+            checkContentType(declaredType);
         }
         if (base64 != null) {
             try {
@@ -225,6 +224,13 @@ final class SendJson {
         } catch (CharacterCodingException e) {
             throw new IOException(
                     "payload has an unpaired surrogate, so it is not valid text: send it as payloadBase64", e);
+        }
+    }
+
+    /** Throws unless the type can be sent as an HTTP header, as consumers may receive it. */
+    public static void checkContentType(String type) throws IOException {
+        if (!QueueRoutes.CONTENT_TYPE.matcher(type).matches()) {
+            throw new IOException("contentType must be at most 255 printable ASCII characters");
         }
     }
 
