@@ -11,6 +11,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * {@link UnforcedEntries} until the fsync catches up. This absorbs only a short disk stall, because one segment is
  * preallocated and an append that needs another blocks until it is created. A leader that blocks for long is replaced.
  *
- * <p>File systems that copy on write, or share blocks with a copy of the file, need free space even for writes inside a
- * segment. If there is none, the entries are buffered in the same way, and appends are rejected until a sync has
+ * <p>A sparse segment, and any segment on a file system that copies on write or shares blocks, needs free space even for
+ * writes inside it. If there is none, the entries are buffered in the same way, and appends are rejected until a sync has
  * written them.
  */
 final class LogWriter {
@@ -47,6 +48,9 @@ final class LogWriter {
 
     private volatile long written;
     private volatile long durable;
+
+    /** The bytes appended since the last sync. */
+    private final AtomicLong unsyncedBytes = new AtomicLong();
 
     LogWriter(LogComponents parts, long last) {
         this.parts = parts;
@@ -91,8 +95,12 @@ final class LogWriter {
         if (active.isEmpty() && bytes > active.remaining()) {
             sync(); // this segment may be skipped, so everything before it must be durable
         }
+        // Small fsyncs are slower in a sparse segment, and would take long to fill it. Its unused rest costs no space.
+        boolean rollEarly = active.hasHoles && !active.isEmpty() && parts.preallocation.hasFilledSegmentFor(bytes);
+        long remaining = rollEarly ? 0 : active.remaining();
         Map<Segment, List<Entry>> assignments =
-                bytes <= active.remaining() ? Map.of(active, entries) : assignSegments(entries);
+                bytes <= remaining ? Map.of(active, entries) : assignSegments(entries, remaining);
+        unsyncedBytes.addAndGet(bytes);
         try {
             for (Map.Entry<Segment, List<Entry>> assignment : assignments.entrySet()) {
                 append(assignment.getKey(), assignment.getValue());
@@ -131,11 +139,11 @@ final class LogWriter {
     }
 
     /** Assigns entries to segments, and takes all new segments before anything is written. */
-    private Map<Segment, List<Entry>> assignSegments(List<Entry> entries) {
+    private Map<Segment, List<Entry>> assignSegments(List<Entry> entries, long remainingInActive) {
         Map<Segment, List<Entry>> assignments = new LinkedHashMap<>();
         Deque<Segment> taken = new ArrayDeque<>();
         Segment segment = parts.segments.active();
-        long remaining = segment.remaining();
+        long remaining = remainingInActive;
         for (Entry entry : entries) {
             long size = RecordFormat.sizeOf(entry);
             if (size > remaining) {
@@ -208,6 +216,7 @@ final class LogWriter {
         }
         files.lock();
         try {
+            parts.preallocation.load.onSync(unsyncedBytes.getAndSet(0));
             forceAll();
             return true;
         } catch (DiskFullException full) {

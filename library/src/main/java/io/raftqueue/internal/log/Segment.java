@@ -23,6 +23,9 @@ final class Segment {
     final long capacity;
     final SparseIndex sparseIndex = new SparseIndex();
 
+    /** Whether this process created it as a sparse file, instead of filling it with zeros. */
+    final boolean hasHoles;
+
     private volatile long firstIndex;
     private volatile long lastIndex;
     private volatile long end = SegmentHeader.BYTES;
@@ -44,6 +47,11 @@ final class Segment {
     private boolean closed;
 
     Segment(DiskDirectory disk, String name, long sequence, long capacity) {
+        this(disk, name, sequence, capacity, false);
+    }
+
+    Segment(DiskDirectory disk, String name, long sequence, long capacity, boolean hasHoles) {
+        this.hasHoles = hasHoles;
         this.disk = disk;
         this.name = name;
         this.sequence = sequence;

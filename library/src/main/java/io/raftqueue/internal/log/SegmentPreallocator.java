@@ -13,6 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Preallocates zero-filled, fsynced segment files. An append then changes no file metadata, its fsync is fast, and a
  * full disk is detected before an entry is written.
+ *
+ * <p>Under a heavy {@link WriteLoad} the zeros would halve the throughput, so segments are created as sparse files while
+ * the disk has plenty of space. Holes read as zeros, so both kinds have the same content, and recovery does not
+ * distinguish them. If the disk fills up nevertheless, {@link LogWriter} handles it as on a copy-on-write file system.
  */
 final class SegmentPreallocator {
     /** Size of the first segment of a new log. It is small, so that the first start is fast. */
@@ -21,6 +25,11 @@ final class SegmentPreallocator {
     private static final int CHUNK_BYTES = 1 << 20;
     /** The minimum segment size, and the minimum free space left for snapshots, which are needed to reclaim space. */
     private static final long MIN_SEGMENT_BYTES = 64 << 10;
+
+    /** A sparse segment reserves no space, so it is created only if this many segments fit on the disk. */
+    private static final int MIN_FREE_SEGMENTS_FOR_HOLES = 32;
+
+    final WriteLoad load = new WriteLoad();
 
     private final LogComponents parts;
     private final int segmentBytes;
@@ -35,6 +44,7 @@ final class SegmentPreallocator {
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile long readyCapacity;
     private volatile long readyBytes;
+    private volatile boolean readyHasHoles;
     private volatile boolean lowOnSpace;
 
     @GuardedBy("this")
@@ -59,6 +69,7 @@ final class SegmentPreallocator {
     @GuardedBy("this")
     private void updateReadyStats() {
         Segment first = ready.peek();
+        readyHasHoles = first != null && first.hasHoles;
         readyCapacity = first == null ? 0 : first.remaining();
         readyBytes = ready.stream().mapToLong(segment -> segment.capacity).sum();
     }
@@ -66,6 +77,15 @@ final class SegmentPreallocator {
     /** Returns the size of the preallocated segments. Thread-safe. */
     long bytes() {
         return readyBytes;
+    }
+
+    /** Whether the load is light, and a zero-filled segment with capacity for this many bytes is ready for it. */
+    boolean hasFilledSegmentFor(long bytes) {
+        return !load.isHeavy() && !readyHasHoles && bytes <= readyCapacity;
+    }
+
+    private boolean needsRefill() {
+        return readyHasHoles && !load.isHeavy();
     }
 
     synchronized void sequenceUsed(long sequence) {
@@ -172,16 +192,24 @@ final class SegmentPreallocator {
         }
     }
 
-    /** Starts creating a segment on the background thread if none is ready. Does not block. */
+    /** Starts creating a segment on the background thread if none of the right kind is ready. Does not block. */
     void preallocateAsync() {
-        if (readyCapacity == 0 && scheduled.compareAndSet(false, true)) {
+        if ((readyCapacity == 0 || needsRefill()) && scheduled.compareAndSet(false, true)) {
             background.execute(this::prepare);
         }
     }
 
     private synchronized void prepare() {
         try {
-            if (ready.isEmpty() && !closed && parts.gate.cause() == null) {
+            if (closed || parts.gate.cause() != null) {
+                return;
+            }
+            if (needsRefill()) {
+                Segment sparse = ready.remove();
+                updateReadyStats();
+                sparse.delete();
+            }
+            if (ready.isEmpty()) {
                 ready.add(createNext(0));
                 updateReadyStats();
             }
@@ -203,7 +231,12 @@ final class SegmentPreallocator {
         requireFreeSpace(parts.disk, capacity + margin(segmentBytes));
         long sequence = nextSequence;
         String name = SegmentHeader.fileName(sequence);
-        writeZeros(parts.disk, name + DataDirectory.TEMPORARY, capacity, file -> {
+        boolean holes = load.isHeavy()
+                && parts.disk.usableBytes() >= MIN_FREE_SEGMENTS_FOR_HOLES * Math.max(capacity, segmentBytes);
+        writeZeros(parts.disk, name + DataDirectory.TEMPORARY, holes ? 0 : capacity, file -> {
+            if (holes) {
+                Segment.zero(file, capacity - 1, capacity); // sets the size, which recovery checks
+            }
             file.writeFully(
                     SegmentHeader.encode(
                             SegmentHeader.Kind.LOG, sequence, capacity, 0, parts.incarnation, parts.checksum),
@@ -212,7 +245,7 @@ final class SegmentPreallocator {
         parts.disk.rename(name + DataDirectory.TEMPORARY, name);
         parts.disk.sync();
         nextSequence = sequence + 1;
-        return new Segment(parts.disk, name, sequence, capacity);
+        return new Segment(parts.disk, name, sequence, capacity, holes);
     }
 
     static void requireFreeSpace(DiskDirectory disk, long bytes) throws IOException {
