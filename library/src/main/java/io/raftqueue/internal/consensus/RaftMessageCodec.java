@@ -12,6 +12,7 @@ import io.raftqueue.internal.consensus.RaftMessage.ReadResponse;
 import io.raftqueue.internal.consensus.RaftMessage.TimeoutNow;
 import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.RecordTable;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -82,6 +83,11 @@ public final class RaftMessageCodec {
 
     /** Encodes an envelope. */
     public static byte[] encode(Envelope envelope) {
+        return encodeParts(envelope).join();
+    }
+
+    /** Encodes an envelope without copying the payloads of large entries. */
+    public static ByteParts encodeParts(Envelope envelope) {
         RaftMessage m = envelope.message();
         WireWriter out = new WireWriter(size(envelope));
         out.putByte(VERSION);
@@ -96,7 +102,7 @@ public final class RaftMessageCodec {
         out.putUuid(envelope.to());
         out.putLong(m.term());
         MESSAGES.write(tag, m, out);
-        return out.toByteArray();
+        return out.toParts();
     }
 
     /**
@@ -124,14 +130,14 @@ public final class RaftMessageCodec {
     }
 
     /**
-     * Returns the size of a message with entries, so that a large buffer never has to grow, and an upper bound for all
+     * Returns the buffer size for a message with entries, so that a large buffer never has to grow, and an upper bound for all
      * others.
      */
     private static int size(Envelope envelope) {
         int size = (envelope.clusterId() == null ? 0 : 16) + 79;
         if (envelope.message() instanceof AppendRequest a) {
             for (Entry e : a.entries()) {
-                size += 21 + e.payload().length;
+                size += 21 + WireWriter.copiedSize(e.payload());
             }
         }
         return size;
@@ -148,7 +154,7 @@ public final class RaftMessageCodec {
             out.putFlag(e.internal());
             out.putLong(e.time());
             out.putInt(e.payload().length);
-            out.putBytes(e.payload());
+            out.putShared(e.payload());
         }
     }
 

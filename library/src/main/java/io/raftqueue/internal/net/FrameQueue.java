@@ -3,6 +3,7 @@ package io.raftqueue.internal.net;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.wire.ByteParts;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,7 @@ final class FrameQueue {
     /**
      * @param to the id of the target member; null for any node
      */
-    @SuppressWarnings("ArrayRecordComponent")
-    record Frame(byte[] payload, @Nullable String to) {}
+    record Frame(ByteParts payload, @Nullable String to) {}
 
     private final long maxBytes;
 
@@ -42,7 +42,7 @@ final class FrameQueue {
 
     /** Adds the frame. Returns false if it does not fit, or the queue is closed. */
     synchronized boolean add(Frame frame) {
-        int delta = frame.payload().length;
+        int delta = frame.payload().size();
         if (closed || (bytes > 0 && bytes + delta > maxBytes)) {
             return false;
         }
@@ -56,7 +56,7 @@ final class FrameQueue {
     synchronized @Nullable Frame poll() {
         Frame frame = frames.poll();
         if (frame != null) {
-            count(-frame.payload().length);
+            count(-frame.payload().size());
         }
         return frame;
     }

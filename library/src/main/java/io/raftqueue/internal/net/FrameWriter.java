@@ -1,20 +1,24 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the frames of a queue to one connection, many per system call, without blocking. Not thread-safe. */
 final class FrameWriter {
-    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+    private static final ByteParts EMPTY = ByteParts.of(new byte[0]);
 
     private final PeerChannel channel;
     private final FrameQueue queue;
 
-    /** The bytes not written yet. {@code overflow} is the part of the last payload that did not fit. */
+    /** The bytes not written yet. */
     private final ByteBuffer buffer;
 
-    private ByteBuffer overflow = EMPTY;
+    /** The last payload if it did not fit, and how much of it did. */
+    private ByteParts overflow = EMPTY;
+
+    private int copied;
     private boolean blocked;
     private boolean finishing;
     private @Nullable String dropReason;
@@ -44,7 +48,7 @@ final class FrameWriter {
             dropReason = channel.identityMismatch(frame.to());
             if (dropReason == null) {
                 Frames.writeHeader(buffer, frame.payload());
-                overflow = ByteBuffer.wrap(frame.payload());
+                overflow = frame.payload();
                 copyOverflow();
             }
         }
@@ -52,9 +56,11 @@ final class FrameWriter {
     }
 
     private void copyOverflow() {
-        int fitting = Math.min(overflow.remaining(), buffer.remaining());
-        buffer.put(overflow.array(), overflow.position(), fitting);
-        overflow = fitting == overflow.remaining() ? EMPTY : overflow.position(overflow.position() + fitting);
+        copied = overflow.copyTo(buffer, copied);
+        if (copied == overflow.size()) {
+            overflow = EMPTY;
+            copied = 0;
+        }
     }
 
     /** Stops taking frames from the queue. Frames already started are still written. */
@@ -68,7 +74,7 @@ final class FrameWriter {
     }
 
     boolean hasMore() {
-        return blocked || overflow.hasRemaining() || (!finishing && !queue.isEmpty());
+        return blocked || overflow.size() > 0 || (!finishing && !queue.isEmpty());
     }
 
     /** Returns why the last frame was dropped, or null if it was not. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,8 +51,8 @@ public final class Frames {
         return in.readLong();
     }
 
-    public static void writeHeader(ByteBuffer to, byte[] payload) {
-        to.putInt(payload.length).putInt(crc(payload));
+    public static void writeHeader(ByteBuffer to, ByteParts payload) {
+        to.putInt(payload.size()).putInt(crc(payload));
     }
 
     static int readLength(DataInputStream in) throws IOException {
@@ -63,7 +64,7 @@ public final class Frames {
     }
 
     /** Reads the rest of the frame. A large frame is allocated only after its first part has arrived. */
-    static byte[] readPayload(DataInputStream in, int length) throws IOException {
+    static ByteBuffer readPayload(DataInputStream in, int length) throws IOException {
         int crc = in.readInt();
         byte[] payload = new byte[Math.min(length, SMALL_PAYLOAD)];
         in.readFully(payload);
@@ -71,15 +72,28 @@ public final class Frames {
             payload = Arrays.copyOf(payload, length);
             in.readFully(payload, SMALL_PAYLOAD, length - SMALL_PAYLOAD);
         }
-        if (crc(payload) != crc) {
+        return verified(ByteBuffer.wrap(payload), crc);
+    }
+
+    /** Reads the rest of the frame into a buffer that is large enough. */
+    static ByteBuffer readPayload(DataInputStream in, int length, byte[] buffer) throws IOException {
+        int crc = in.readInt();
+        in.readFully(buffer, 0, length);
+        return verified(ByteBuffer.wrap(buffer, 0, length), crc);
+    }
+
+    private static ByteBuffer verified(ByteBuffer payload, int expected) throws IOException {
+        CRC32C crc = new CRC32C();
+        crc.update(payload.array(), 0, payload.limit());
+        if ((int) crc.getValue() != expected) {
             throw new IOException("frame checksum mismatch");
         }
         return payload;
     }
 
-    private static int crc(byte[] payload) {
+    private static int crc(ByteParts payload) {
         CRC32C crc = new CRC32C();
-        crc.update(payload);
+        payload.update(crc);
         return (int) crc.getValue();
     }
 }

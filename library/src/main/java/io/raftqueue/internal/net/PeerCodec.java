@@ -18,10 +18,11 @@ import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.RecordTable;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
-import java.util.Arrays;
+import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,11 @@ public final class PeerCodec {
     private PeerCodec() {}
 
     public static byte[] encode(Envelope e) {
+        return encodeParts(e).join();
+    }
+
+    /** Encodes the envelope without copying its data. */
+    public static ByteParts encodeParts(Envelope e) {
         WireWriter head = new WireWriter(192);
         int tag = MESSAGES.tag(e.message());
         head.putByte(VERSION).putByte(tag);
@@ -64,18 +70,19 @@ public final class PeerCodec {
         head.putUuid(e.sender()).putShortString(e.senderId()).putShortString(e.senderAddress());
         putUuid(head, e.target());
         MESSAGES.write(tag, e.message(), head);
-        byte[] data = e.message().data();
-        if (data == null) {
-            return head.toByteArray();
-        }
-        head.putInt(data.length);
-        byte[] all = Arrays.copyOf(head.backing(), head.size() + data.length);
-        System.arraycopy(data, 0, all, head.size(), data.length);
-        return all;
+        ByteParts data = e.message().data();
+        return data == null
+                ? head.toParts()
+                : head.putInt(data.size()).toParts().concat(data);
     }
 
     public static Envelope decode(byte[] bytes) {
-        WireReader in = new WireReader("peer message", bytes);
+        return decode(ByteBuffer.wrap(bytes));
+    }
+
+    /** Decodes the remaining bytes of a heap buffer. The result does not refer to the buffer. */
+    public static Envelope decode(ByteBuffer frame) {
+        WireReader in = new WireReader("peer message", frame.array(), frame.position(), frame.limit());
         int version = in.getByte();
         if (version != VERSION) {
             throw in.malformed("version " + version + ", this node reads " + VERSION);

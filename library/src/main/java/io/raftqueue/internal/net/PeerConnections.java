@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -87,7 +88,7 @@ public final class PeerConnections implements AutoCloseable {
      * @param bulk whether it carries bulk data
      * @throws IllegalArgumentException if the address is malformed
      */
-    public void send(String address, @Nullable String to, byte[] frame, boolean bulk) {
+    public void send(String address, @Nullable String to, ByteParts frame, boolean bulk) {
         send(bulk ? bulkLinks : links, address, to, frame, MAX_LINKS);
     }
 
@@ -95,7 +96,7 @@ public final class PeerConnections implements AutoCloseable {
      * Sends a presence frame on both connections, so that neither is closed as idle and the next data need not wait for
      * a reconnect.
      */
-    public void sendPresence(String address, @Nullable String to, byte[] frame) {
+    public void sendPresence(String address, @Nullable String to, ByteParts frame) {
         send(address, to, frame, false);
         PeerLink bulk = bulkLinks.get(address);
         if (bulk != null) {
@@ -104,12 +105,12 @@ public final class PeerConnections implements AutoCloseable {
     }
 
     /** Like {@link #send}, for non-members. They may use only half of the links, so members always get through. */
-    public void sendToNonMember(String address, byte[] frame) {
+    public void sendToNonMember(String address, ByteParts frame) {
         send(links, address, null, frame, MAX_LINKS / 2);
     }
 
     private void send(
-            ConcurrentMap<String, PeerLink> linkMap, String address, @Nullable String to, byte[] frame, int limit) {
+            ConcurrentMap<String, PeerLink> linkMap, String address, @Nullable String to, ByteParts frame, int limit) {
         PeerLink link = link(linkMap, address, limit);
         if (link != null) {
             link.send(frame, to);

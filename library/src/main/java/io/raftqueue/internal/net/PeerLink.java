@@ -3,6 +3,7 @@ package io.raftqueue.internal.net;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -85,11 +86,11 @@ public final class PeerLink {
 
     /** Queues the payload for any node at this address. Returns false if it was dropped. */
     boolean send(byte[] payload) {
-        return send(payload, null);
+        return send(ByteParts.of(payload), null);
     }
 
     /** Writes or queues the payload. Returns false if it was dropped. */
-    public boolean send(byte[] payload, @Nullable String to) {
+    public boolean send(ByteParts payload, @Nullable String to) {
         if (!queue.add(new FrameQueue.Frame(payload, to))) {
             return false;
         }

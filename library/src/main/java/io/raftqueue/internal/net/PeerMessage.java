@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.consensus.RaftMessage;
 import io.raftqueue.internal.consensus.RaftMessageCodec;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.UUID;
@@ -17,8 +18,8 @@ public sealed interface PeerMessage {
     /** Writes all fields but {@link #data}. */
     default void write(WireWriter out) {}
 
-    /** The last field, if it may be large. It is kept apart, so that it is copied only once. */
-    default byte @Nullable [] data() {
+    /** The last field, if it may be large. It is kept apart, so that it is not copied. */
+    default @Nullable ByteParts data() {
         return null;
     }
 
@@ -47,8 +48,8 @@ public sealed interface PeerMessage {
 
     record Consensus(io.raftqueue.internal.consensus.Envelope envelope) implements PeerMessage {
         @Override
-        public byte[] data() {
-            return RaftMessageCodec.encode(envelope);
+        public ByteParts data() {
+            return RaftMessageCodec.encodeParts(envelope);
         }
 
         static PeerMessage read(WireReader in) {
@@ -69,8 +70,8 @@ public sealed interface PeerMessage {
         }
 
         @Override
-        public byte[] data() {
-            return batch;
+        public ByteParts data() {
+            return ByteParts.of(batch);
         }
 
         static PeerMessage read(WireReader in) {
@@ -290,8 +291,8 @@ public sealed interface PeerMessage {
         }
 
         @Override
-        public byte[] data() {
-            return bytes;
+        public ByteParts data() {
+            return ByteParts.of(bytes);
         }
 
         static PeerMessage read(WireReader in) {

@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.util.List;
 import java.util.Set;
@@ -71,10 +72,11 @@ public final class PeerPort {
         /**
          * Called when a frame has arrived. An IllegalArgumentException closes the connection.
          *
+         * @param frame a heap buffer, which may be reused after the call
          * @param inline whether the frame is small and no further one is buffered, so that this thread can afford to
          *     process it
          */
-        void onFrame(HostPort source, byte[] frame, boolean inline);
+        void onFrame(HostPort source, ByteBuffer frame, boolean inline);
 
         /** Whether the remote process is a member. */
         boolean isMember(HostPort source);
@@ -178,7 +180,7 @@ public final class PeerPort {
             while (!closed) {
                 int length = Frames.readLength(in);
                 if (length <= FrameMemory.MAX_UNCOUNTED_BYTES) {
-                    byte[] frame = Frames.readPayload(in, length);
+                    ByteBuffer frame = Frames.readPayload(in, length);
                     connection.busy = connection.member;
                     listener.onFrame(source, frame, connection.member && buffer.isEmpty());
                 } else {
@@ -242,9 +244,13 @@ public final class PeerPort {
         memory.acquire(length, member);
         try {
             connection.socket.setSoTimeout(FRAME_TIMEOUT_MS);
-            byte[] frame = Frames.readPayload(in, length);
+            byte[] reused = memory.borrow(length, member);
+            ByteBuffer frame = reused == null ? Frames.readPayload(in, length) : Frames.readPayload(in, length, reused);
             connection.socket.setSoTimeout(0);
             listener.onFrame(source, frame, false);
+            if (reused != null) {
+                memory.recycle(reused);
+            }
         } finally {
             memory.release(length, member);
         }

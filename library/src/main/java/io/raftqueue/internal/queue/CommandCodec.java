@@ -110,8 +110,19 @@ public final class CommandCodec {
     }
 
     public static CommandBatch decode(byte[] bytes) {
-        WireReader in = open(bytes);
-        int level = InterimLevels.isInterim(bytes[0]) ? LEVEL_5 : bytes[0];
+        return decode(bytes, 0);
+    }
+
+    /** Decodes all remaining bytes of the reader, which must extend to the end of its array, without copying them. */
+    public static CommandBatch decodeRest(WireReader in) {
+        int from = in.position();
+        in.skip(in.backing().length - from);
+        return decode(in.backing(), from);
+    }
+
+    private static CommandBatch decode(byte[] bytes, int from) {
+        WireReader in = open(bytes, from);
+        int level = InterimLevels.isInterim(bytes[from]) ? LEVEL_5 : bytes[from];
         UUID node = in.getUuid();
         long epoch = in.getVarint(0, Long.MAX_VALUE, "epoch");
         long serial = in.getVarint(1, Long.MAX_VALUE, "serial");
@@ -131,7 +142,7 @@ public final class CommandCodec {
 
     /** Extracts the encoded message (see {@link MessageCodec}) in a slot, without decoding the rest of the batch. */
     public static byte[] message(byte[] batch, int slot) {
-        WireReader in = open(batch);
+        WireReader in = open(batch, 0);
         in.skip(16);
         in.getVarint();
         in.getVarint();
@@ -140,16 +151,16 @@ public final class CommandCodec {
 
     /** Returns the number of slots in an encoded batch. */
     public static int messageCount(byte[] batch) {
-        WireReader in = open(batch);
+        WireReader in = open(batch, 0);
         in.skip(16);
         in.getVarint();
         in.getVarint();
         return new Bodies(in, batch).count;
     }
 
-    private static WireReader open(byte[] bytes) {
-        WireReader in = new WireReader(FORMAT_NAME, bytes);
-        if (bytes.length > MAX_BATCH_BYTES) {
+    private static WireReader open(byte[] bytes, int from) {
+        WireReader in = new WireReader(FORMAT_NAME, bytes, from, bytes.length);
+        if (in.remaining() > MAX_BATCH_BYTES) {
             throw in.malformed("longer than " + MAX_BATCH_BYTES + " bytes");
         }
         int level = in.getByte();
@@ -223,7 +234,7 @@ public final class CommandCodec {
                 if (encoded == null) {
                     MessageCodec.write(command.body(i), out);
                 } else {
-                    out.putBytes(encoded.encoded(i));
+                    encoded.write(i, out);
                 }
                 out.setInt(ends, out.size() - start);
                 ends += 4;

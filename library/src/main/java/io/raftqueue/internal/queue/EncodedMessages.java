@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,8 +45,9 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         return readers.apply(at).remaining();
     }
 
-    byte[] encoded(int at) {
-        return readers.apply(at).getRest();
+    void write(int at, WireWriter out) {
+        WireReader in = readers.apply(at);
+        out.putBytes(in.backing(), in.position(), in.remaining());
     }
 
     /** The messages together with their delays and TTLs. */

@@ -58,7 +58,7 @@ final class MessageBodies {
         StoredMessage old = locate(id);
         if (old.bodyQueue() == rewritten.bodyQueue() && old.body() == rewritten.body()) {
             moved.recordMove(id, secondary.add(slot, uids, runs));
-            releaseOne(old.bodyQueue(), old.body(), rewritten.content().payload().length, runs);
+            releaseOne(old.bodyQueue(), old.body(), rewritten.content().size(), runs);
         }
     }
 
@@ -86,7 +86,7 @@ final class MessageBodies {
         long before = message.errorBody;
         long bytes = message.errorBytes;
         message.errorBody = secondary.add(slot, uids, runs);
-        message.errorBytes = text.payload().length;
+        message.errorBytes = text.size();
         if (before > 0) {
             releaseOne(secondary.uid(), before, bytes, runs);
         }

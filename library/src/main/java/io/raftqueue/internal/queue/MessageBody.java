@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
@@ -11,27 +12,80 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message as it is sent and stored, with value equality. The payload is not copied and must not be modified.
  *
- * @param headers sorted by name
- * @param sentAtMillis the wall clock time of the member that accepted the send; informational only
- * @param key the caller's idempotency key
+ * <p>A large message that was decoded from a batch is a view of the batch's bytes, because applying or re-encoding it
+ * needs no copy. Use {@link #size} for its length, and do not retain it.
  */
-@SuppressWarnings("ArrayRecordComponent")
-public record MessageBody(
-        byte[] payload,
-        String contentType,
-        Map<String, String> headers,
-        long sentAtMillis,
-        @Nullable String key) {
-    public MessageBody {
-        headers = headers.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(headers));
+public final class MessageBody {
+    private final byte[] bytes;
+    private final int offset;
+    private final int size;
+    private final String contentType;
+    private final Map<String, String> headers;
+    private final long sentAtMillis;
+    private final @Nullable String key;
+
+    public MessageBody(
+            byte[] payload, String contentType, Map<String, String> headers, long sentAtMillis, @Nullable String key) {
+        this(payload, 0, payload.length, contentType, headers, sentAtMillis, key);
+    }
+
+    /** Creates a message whose payload is a range of {@code bytes}. */
+    MessageBody(
+            byte[] bytes,
+            int offset,
+            int size,
+            String contentType,
+            Map<String, String> headers,
+            long sentAtMillis,
+            @Nullable String key) {
+        this.bytes = bytes;
+        this.offset = offset;
+        this.size = size;
+        this.contentType = contentType;
+        this.headers = headers.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(headers));
+        this.sentAtMillis = sentAtMillis;
+        this.key = key;
         requireUnicode("content type", contentType);
-        headers.forEach((name, value) -> {
+        this.headers.forEach((name, value) -> {
             requireUnicode("header name", name);
             requireUnicode("header value", value);
         });
         if (key != null) {
             requireUnicode("key", key);
         }
+    }
+
+    /** Returns the payload. A view copies it on each call. */
+    public byte[] payload() {
+        return size == bytes.length ? bytes : Arrays.copyOfRange(bytes, offset, offset + size);
+    }
+
+    /** Returns the length of the payload. */
+    public int size() {
+        return size;
+    }
+
+    void writePayload(WireWriter out) {
+        out.putBytes(bytes, offset, size);
+    }
+
+    public String contentType() {
+        return contentType;
+    }
+
+    /** Returns the headers, sorted by name. */
+    public Map<String, String> headers() {
+        return headers;
+    }
+
+    /** Returns the wall clock time of the member that accepted the send. It is informational only. */
+    public long sentAtMillis() {
+        return sentAtMillis;
+    }
+
+    /** Returns the caller's idempotency key. */
+    public @Nullable String key() {
+        return key;
     }
 
     /** The reserved header that holds the message's group. Users cannot set a header with this name. */
@@ -57,7 +111,7 @@ public record MessageBody(
      * @param includeTraceHeaders whether trace headers are included
      */
     long fingerprint(long seed, boolean includeTraceHeaders) {
-        long fingerprint = fingerprint(seed ^ 0xcbf29ce484222325L, payload);
+        long fingerprint = fingerprint(seed ^ 0xcbf29ce484222325L, bytes, offset, size);
         fingerprint = fingerprint(fingerprint, contentType.getBytes(StandardCharsets.UTF_8));
         for (Map.Entry<String, String> header : headers.entrySet()) {
             if (includeTraceHeaders || !isTraceHeader(header.getKey())) {
@@ -68,11 +122,15 @@ public record MessageBody(
         return fingerprint;
     }
 
-    /** Includes the length, so that moving bytes from one field to the next changes the hash. */
     private static long fingerprint(long seed, byte[] bytes) {
-        long fingerprint = (seed ^ bytes.length) * 0x100000001b3L;
-        for (byte b : bytes) {
-            fingerprint = (fingerprint ^ (b & 0xFF)) * 0x100000001b3L;
+        return fingerprint(seed, bytes, 0, bytes.length);
+    }
+
+    /** Includes the length, so that moving bytes from one field to the next changes the hash. */
+    private static long fingerprint(long seed, byte[] bytes, int offset, int length) {
+        long fingerprint = (seed ^ length) * 0x100000001b3L;
+        for (int i = offset; i < offset + length; i++) {
+            fingerprint = (fingerprint ^ (bytes[i] & 0xFF)) * 0x100000001b3L;
         }
         return fingerprint;
     }
@@ -84,18 +142,18 @@ public record MessageBody(
                 && contentType.equals(that.contentType)
                 && headers.equals(that.headers)
                 && Objects.equals(key, that.key)
-                && Arrays.equals(payload, that.payload);
+                && Arrays.equals(bytes, offset, offset + size, that.bytes, that.offset, that.offset + that.size);
     }
 
     @Override
     public int hashCode() {
-        return 31 * Arrays.hashCode(payload) + Objects.hash(contentType, headers, sentAtMillis, key);
+        return 31 * Arrays.hashCode(payload()) + Objects.hash(contentType, headers, sentAtMillis, key);
     }
 
     @Override
     public String toString() {
-        return "MessageBody[" + payload.length + " bytes of " + contentType + ", headers " + headers + ", sentAt "
-                + sentAtMillis + ", key " + key + "]";
+        return "MessageBody[" + size + " bytes of " + contentType + ", headers " + headers + ", sentAt " + sentAtMillis
+                + ", key " + key + "]";
     }
 
     /** Rejects unpaired surrogates, which UTF-8 encoding would silently replace. */

@@ -34,6 +34,9 @@ public final class MessageCodec {
     /** The minimum size of an encoded message. */
     static final int MIN_SIZE = 3;
 
+    /** Smaller payloads are copied out of a batch: that is cheap, and they do not keep the batch in memory. */
+    private static final int MIN_VIEW_BYTES = 4 << 10;
+
     private MessageCodec() {}
 
     public static byte[] encode(MessageBody message) {
@@ -44,11 +47,11 @@ public final class MessageCodec {
 
     /** Reads all of {@code bytes}, or throws {@link MalformedBytesException}. */
     public static MessageBody decode(byte[] bytes) {
-        return read(new WireReader("message", bytes));
+        return read(new WireReader("message", bytes), Integer.MAX_VALUE);
     }
 
     public static int encodedSize(MessageBody message) {
-        int size = 1 + WireWriter.varintSize(zigzag(message.sentAtMillis())) + message.payload().length;
+        int size = 1 + WireWriter.varintSize(zigzag(message.sentAtMillis())) + message.size();
         size += wellKnown(message.contentType()) > 0 ? 1 : 1 + WireWriter.stringSize(message.contentType());
         if (!message.headers().isEmpty()) {
             size += WireWriter.varintSize(message.headers().size());
@@ -79,7 +82,7 @@ public final class MessageCodec {
         if (key != null) {
             out.putString(key);
         }
-        out.putBytes(message.payload());
+        message.writePayload(out);
     }
 
     /** Whether the reader's message has no headers and no idempotency key. */
@@ -87,8 +90,12 @@ public final class MessageCodec {
         return in.getByte() == VERSION;
     }
 
-    /** Reads to the reader's limit. */
+    /** Reads to the reader's limit. A large message is a view of the reader's bytes. */
     static MessageBody read(WireReader in) {
+        return read(in, MIN_VIEW_BYTES);
+    }
+
+    private static MessageBody read(WireReader in, int minViewBytes) {
         int form = in.getByte();
         if ((form & ~(HEADERS | KEY)) != VERSION) {
             throw in.malformed("message format " + form + " is not supported by this release");
@@ -97,7 +104,12 @@ public final class MessageCodec {
         long sentAt = in.getSigned();
         Map<String, String> headers = (form & HEADERS) == 0 ? Map.of() : headers(in);
         String key = (form & KEY) == 0 ? null : in.getString(in.remaining(), "key");
-        return new MessageBody(in.getRest(), contentType, headers, sentAt, key);
+        int size = in.remaining();
+        if (size < minViewBytes) {
+            return new MessageBody(in.getRest(), contentType, headers, sentAt, key);
+        }
+        in.skip(size);
+        return new MessageBody(in.backing(), in.position() - size, size, contentType, headers, sentAt, key);
     }
 
     private static String contentType(WireReader in) {

@@ -139,12 +139,11 @@ final class QueueData {
         boolean limited = setting(Setting.MAX_BYTES) > 0;
         long expires = ttl == 0 ? 0 : time + ttl;
         if (!settings.requiresTracking(group != null, delay, timeToLive)) {
-            range.add(message.payload().length, message.sentAtMillis(), expires, ttl, limited);
+            range.add(message.size(), message.sentAtMillis(), expires, ttl, limited);
             return;
         }
         long id = nextId();
-        TrackedMessage trackedMessage =
-                new TrackedMessage(id, uid, nextBody(), message.payload().length, message.sentAtMillis());
+        TrackedMessage trackedMessage = new TrackedMessage(id, uid, nextBody(), message.size(), message.sentAtMillis());
         trackedMessage.state = wait == 0 ? StoredState.READY : StoredState.DELAYED;
         trackedMessage.until = wait == 0 ? 0 : time + wait;
         trackedMessage.expires = expires;
@@ -175,7 +174,7 @@ final class QueueData {
         }
         long body = bodies.secondary.add(slot, batch.uids, batch.runs);
         TrackedMessage restored =
-                new TrackedMessage(id, bodies.secondary.uid(), body, message.payload().length, message.sentAtMillis());
+                new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
         restored.group = Group.hash(message.group());
         returnable.onReturned(id);
         batch.queues.recentTakes.restore(uid, restored);

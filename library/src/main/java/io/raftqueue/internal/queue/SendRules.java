@@ -25,7 +25,7 @@ final class SendRules {
     Result sendAll(QueueData queue, List<MessageBody> messages, BatchContext batch) {
         long bytes = 0;
         for (MessageBody message : messages) {
-            bytes += message.payload().length;
+            bytes += message.size();
         }
         if (!queue.hasCapacityFor(messages.size(), bytes)) {
             queue.countRefused(messages.size());
@@ -59,7 +59,7 @@ final class SendRules {
                 return refused(Refusal.KEY_REUSED, i, command);
             }
             if (fingerprint == null) {
-                bytes += message.payload().length;
+                bytes += message.size();
                 newMessages++;
                 firstExpiring = firstExpiring < 0 && expiresBeforeDelivery(queue.settings(), item) ? i : firstExpiring;
             }
@@ -193,7 +193,7 @@ final class SendRules {
             QueueData target = queues.find(item.getKey());
             int count = item.getValue().size();
             long bytes = item.getValue().stream()
-                    .mapToLong(message -> message.payload().length)
+                    .mapToLong(message -> message.size())
                     .sum();
             boolean sameQueue = target == queue;
             if (target == null) {

@@ -109,7 +109,7 @@ public sealed interface ClientRequest {
                     + " is not supported by this release: use a client that is not newer than its servers");
         }
         ClientRequest request = switch (in.getByte()) {
-            case 1 -> new Apply(CommandCodec.decode(in.getRest()));
+            case 1 -> new Apply(CommandCodec.decodeRest(in));
             case 2 -> new GetStats(queues(in));
             case 3 -> new GetAllStats();
             case 4 -> new Browse(queue(in), states(in.getByte()), in.getNumber("first id"), in.getSmallNumber("limit"));

@@ -212,7 +212,7 @@ public final class ClientService {
         command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
         long all = 0;
         for (int i = 0; i < command.bodies(); i++) {
-            int size = command.body(i).payload().length;
+            int size = command.body(i).size();
             all += size;
             if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
                 throw new MessageTooLargeException("nothing was sent to queue " + command.queue() + ": "

@@ -48,6 +48,11 @@ public final class WireReader {
         return position;
     }
 
+    /** Returns the underlying array without copying. {@link #position()} is an index into it. */
+    public byte[] backing() {
+        return bytes;
+    }
+
     public int remaining() {
         return limit - position;
     }

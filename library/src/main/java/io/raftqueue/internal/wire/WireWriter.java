@@ -1,7 +1,10 @@
 package io.raftqueue.internal.wire;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,13 @@ import org.jspecify.annotations.Nullable;
 public final class WireWriter {
     private static final int CHUNK_SIZE = 8 << 10;
 
+    /** Copying a smaller array costs less than tracking it. */
+    private static final int MIN_SHARED_BYTES = 4 << 10;
+
+    /** An array that belongs before this position of the buffer. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Shared(int position, byte[] bytes) {}
+
     /** Receives the output in chunks. */
     public interface ChunkSink {
         /** Accepts the first {@code count} bytes as the next chunk. The array is reused afterwards. */
@@ -22,6 +32,7 @@ public final class WireWriter {
     private byte[] bytes;
     private int size;
     private final @Nullable ChunkSink sink;
+    private @Nullable List<Shared> shared;
 
     /** @param capacity the expected number of bytes; if it is exact, nothing is copied */
     public WireWriter(int capacity) {
@@ -118,6 +129,26 @@ public final class WireWriter {
         return this;
     }
 
+    /**
+     * Like {@link #putBytes}, but keeps a reference to a large array instead of copying it. Only {@link #toParts} returns
+     * such arrays, and {@link #size} does not count them.
+     */
+    public WireWriter putShared(byte[] source) {
+        if (source.length < MIN_SHARED_BYTES) {
+            return putBytes(source);
+        }
+        if (shared == null) {
+            shared = new ArrayList<>();
+        }
+        shared.add(new Shared(size, source));
+        return this;
+    }
+
+    /** Returns the capacity that {@link #putShared} needs for this array. */
+    public static int copiedSize(byte[] source) {
+        return source.length < MIN_SHARED_BYTES ? source.length : 0;
+    }
+
     /** Writes a string with a varint length prefix. */
     public WireWriter putString(String text) {
         int utf8 = utf8Size(text);
@@ -158,6 +189,22 @@ public final class WireWriter {
     /** Returns the written bytes. Do not use the writer afterwards. */
     public byte[] toByteArray() {
         return size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
+    }
+
+    /** Returns the written bytes, including shared arrays, without copying. Do not use the writer afterwards. */
+    public ByteParts toParts() {
+        if (shared == null) {
+            return new ByteParts(List.of(ByteBuffer.wrap(bytes, 0, size)));
+        }
+        List<ByteBuffer> parts = new ArrayList<>();
+        int from = 0;
+        for (Shared next : shared) {
+            parts.add(ByteBuffer.wrap(bytes, from, next.position() - from));
+            parts.add(ByteBuffer.wrap(next.bytes()));
+            from = next.position();
+        }
+        parts.add(ByteBuffer.wrap(bytes, from, size - from));
+        return new ByteParts(parts);
     }
 
     /** Returns the internal array without copying. It is valid up to {@link #size()}, until the next write. */

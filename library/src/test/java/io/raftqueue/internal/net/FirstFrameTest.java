@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,8 +39,8 @@ class FirstFrameTest {
         }
 
         @Override
-        public void onFrame(HostPort source, byte[] frame, boolean inline) {
-            received.complete(frame.length);
+        public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
+            received.complete(frame.remaining());
         }
 
         @Override
@@ -84,7 +85,7 @@ class FirstFrameTest {
 
             byte[] payload = new byte[FRAME_BYTES];
             ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-            Frames.writeHeader(frame, payload);
+            Frames.writeHeader(frame, ByteParts.of(payload));
             greet(at, MEMBER, open).write(frame.put(payload).array());
 
             assertThat(receiver.received.get()).isEqualTo(FRAME_BYTES);

@@ -3,6 +3,7 @@ package io.raftqueue.internal.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -16,12 +17,12 @@ import org.junit.jupiter.api.Test;
 public class FramesTest {
     private static byte[] frame(byte[] payload) {
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(bytes, payload);
+        Frames.writeHeader(bytes, ByteParts.of(payload));
         return bytes.put(payload).array();
     }
 
     public static byte[] read(DataInputStream in) throws IOException {
-        return Frames.readPayload(in, Frames.readLength(in));
+        return Frames.readPayload(in, Frames.readLength(in)).array();
     }
 
     private static DataInputStream in(byte[] bytes) {

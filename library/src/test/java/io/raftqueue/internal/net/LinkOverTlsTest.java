@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -105,10 +106,10 @@ class LinkOverTlsTest {
     /** Members may have moved, so that another one now has this address. */
     @Test
     void frameForOneMemberIsNotSentToAnother() throws Exception {
-        link.send("for node03".getBytes(), "node03");
-        link.send("for node02".getBytes(), "node02");
-        link.send("for anybody".getBytes(), null);
-        link.send("for node03 again".getBytes(), "node03");
+        link.send(ByteParts.of("for node03".getBytes()), "node03");
+        link.send(ByteParts.of("for node02".getBytes()), "node02");
+        link.send(ByteParts.of("for anybody".getBytes()), null);
+        link.send(ByteParts.of("for node03 again".getBytes()), "node03");
         try (Socket socket = member.accept()) {
             DataInputStream in = overTls(socket);
             assertThat(new String(FramesTest.read(in))).isEqualTo("for node02");
@@ -145,13 +146,13 @@ class LinkOverTlsTest {
     @Test
     void reconnectingToWrongMemberKeepsReportingTheProblem() throws Exception {
         var fastPolling = await().pollInterval(Duration.ofMillis(5));
-        link.send("for node03".getBytes(), "node03");
+        link.send(ByteParts.of("for node03".getBytes()), "node03");
         try (Socket first = member.accept()) {
             overTls(first);
             fastPolling.until(() -> link.connectionProblem() != null);
         }
         fastPolling.until(() -> !link.connected());
-        link.send("for node03".getBytes(), "node03");
+        link.send(ByteParts.of("for node03".getBytes()), "node03");
         try (Socket second = member.accept()) {
             overTls(second);
             fastPolling

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.LoggedLines;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.simulation.FreePorts;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -54,9 +55,9 @@ class PeerConnectionsTest {
             }
 
             @Override
-            public void onFrame(HostPort source, byte[] frame, boolean inline) {
+            public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
                 received.incrementAndGet();
-                if (frame.length > 1) {
+                if (frame.remaining() > 1) {
                     disk.join();
                 }
             }
@@ -173,7 +174,7 @@ class PeerConnectionsTest {
 
     private static byte[] frame() {
         ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + 1);
-        Frames.writeHeader(frame, new byte[1]);
+        Frames.writeHeader(frame, ByteParts.of(new byte[1]));
         return frame.array();
     }
 
@@ -190,8 +191,8 @@ class PeerConnectionsTest {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + member.getLocalPort();
             threadStartsToFail = 1;
-            connections.send(to, null, "lost".getBytes(), false);
-            connections.send(to, null, "sent".getBytes(), false);
+            connections.send(to, null, ByteParts.of("lost".getBytes()), false);
+            connections.send(to, null, ByteParts.of("sent".getBytes()), false);
             try (Socket socket = member.accept()) {
                 var in = new DataInputStream(socket.getInputStream());
                 Frames.readGreeting(in);
@@ -207,7 +208,7 @@ class PeerConnectionsTest {
         try (var sending = new LoggedLines(PeerConnections.class);
                 var accepting = new LoggedLines(PeerPort.class)) {
             for (int i = 0; i < 100; i++) {
-                connections.send("localhost:1", null, "lost".getBytes(), false);
+                connections.send("localhost:1", null, ByteParts.of("lost".getBytes()), false);
             }
             failedThreadStarts.set(0);
             for (int i = 1; i <= 3; i++) {
@@ -226,12 +227,12 @@ class PeerConnectionsTest {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
             String to = "localhost:" + member.getLocalPort();
-            connections.send(to, null, "data".getBytes(), true);
+            connections.send(to, null, ByteParts.of("data".getBytes()), true);
             try (Socket data = member.accept()) {
                 var dataIn = new DataInputStream(data.getInputStream());
                 Frames.readGreeting(dataIn);
                 assertThat(new String(FramesTest.read(dataIn))).isEqualTo("data");
-                connections.sendPresence(to, null, "up".getBytes());
+                connections.sendPresence(to, null, ByteParts.of("up".getBytes()));
                 try (Socket other = member.accept()) {
                     var otherIn = new DataInputStream(other.getInputStream());
                     Frames.readGreeting(otherIn);
@@ -246,11 +247,11 @@ class PeerConnectionsTest {
     @Test
     void responsesToNonMembersLeaveLinksForMembers() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
-            connections.sendToNonMember("localhost:" + port, "answer".getBytes());
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
-            connections.send("localhost:" + member.getLocalPort(), null, "sent".getBytes(), false);
+            connections.send("localhost:" + member.getLocalPort(), null, ByteParts.of("sent".getBytes()), false);
             try (Socket socket = member.accept()) {
                 assertThat(socket.isConnected()).isTrue();
             }
@@ -261,13 +262,13 @@ class PeerConnectionsTest {
     @Test
     void bogusAddressesDoNotBlockResponses() throws IOException {
         for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
-            connections.sendToNonMember("localhost:" + port, "answer".getBytes());
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
         }
         try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + newcomer.getLocalPort();
             newcomer.setSoTimeout(100);
             await().ignoreExceptions().until(() -> {
-                connections.sendToNonMember(to, "answer".getBytes());
+                connections.sendToNonMember(to, ByteParts.of("answer".getBytes()));
                 newcomer.accept().close();
                 return true;
             });
@@ -277,7 +278,7 @@ class PeerConnectionsTest {
     private static byte[] frame(int length) {
         byte[] payload = new byte[length];
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + length);
-        Frames.writeHeader(bytes, payload);
+        Frames.writeHeader(bytes, ByteParts.of(payload));
         return bytes.put(payload).array();
     }
 

@@ -2,6 +2,7 @@ package io.raftqueue.internal.net;
 
 import io.raftqueue.fuzz.FuzzTarget;
 import io.raftqueue.internal.queue.GoldenBytes;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -32,7 +33,7 @@ public final class PeerFuzzTargets {
 
     private static byte[] frame(byte[] payload) {
         ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(frame, payload);
+        Frames.writeHeader(frame, ByteParts.of(payload));
         return frame.put(payload).array();
     }
 

@@ -14,6 +14,7 @@ import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.wire.ByteParts;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.DataInputStream;
@@ -83,7 +84,7 @@ class PeerImpersonationTest {
         byte[] frame =
                 PeerCodec.encode(new Envelope(null, sender, id, "localhost:" + replyPort.getLocalPort(), to, message));
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + frame.length);
-        Frames.writeHeader(bytes, frame);
+        Frames.writeHeader(bytes, ByteParts.of(frame));
         connection.write(ByteBuffer.wrap(Frames.greeting(7)));
         connection.write(bytes.put(frame).flip());
         return socket;

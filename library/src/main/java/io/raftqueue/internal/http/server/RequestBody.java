@@ -29,9 +29,15 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     private static final byte[] NOTHING = {};
     // After this many reads, yield to the other connections of the thread.
     private static final int MAX_CONSECUTIVE_READS = 2;
-    private static final long BYTES_PER_SECOND = 128 << 20;
+    private static final long BYTES_PER_SECOND = 512 << 20;
     private static final long BURST_BYTES = 16 << 20;
-    private static final int PAUSE_MILLIS = 50;
+    private static final int PAUSE_MILLIS = 10;
+
+    /** The JDK keeps a direct buffer of this size for each I/O thread. */
+    private static final int MAX_READ_BYTES = 128 << 10;
+
+    /** The declared length is allocated once this fraction of it has arrived, which saves most of the copying. */
+    private static final int TRUSTED_FRACTION = 8;
 
     /** Receives the result of reading. Exactly one method is called, once. */
     public interface Outcome {
@@ -57,6 +63,8 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
      * copy.
      */
     private int maxCapacity;
+
+    private boolean hasDeclaredLength;
 
     /** Null until reading first has to wait. */
     private @Nullable StreamSourceChannel channel;
@@ -86,6 +94,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             tooLarge();
             return;
         }
+        hasDeclaredLength = declaredLength != null;
         maxCapacity = declaredLength == null ? limit : Integer.parseInt(declaredLength);
         if (HttpContinue.requiresContinueResponse(exchange)) {
             HttpContinue.sendContinueResponse(exchange, new IoCallback() {
@@ -128,8 +137,10 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             ByteBuffer buffer = pooled.getBuffer();
             int before = size;
             for (int reads = 0; reads < MAX_CONSECUTIVE_READS; reads++) {
-                buffer.clear();
-                int read = source.read(buffer);
+                // The pooled buffer is small, so a large body would need many system calls.
+                int free = Math.min(bytes.length - size, MAX_READ_BYTES);
+                boolean inPlace = free > buffer.capacity();
+                int read = source.read(inPlace ? ByteBuffer.wrap(bytes, size, free) : buffer.clear());
                 if (read < 0) {
                     byte[] body = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
                     bytes = NOTHING;
@@ -140,7 +151,9 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                 if (read == 0) {
                     break;
                 }
-                if (!append(buffer.flip())) {
+                if (inPlace) {
+                    size += read;
+                } else if (!append(buffer.flip())) {
                     return;
                 }
             }
@@ -185,7 +198,9 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             return false;
         }
         if (size + incoming > bytes.length) {
-            int newCapacity = Math.min(maxCapacity, Math.max(size + incoming, 2 * bytes.length));
+            int newCapacity = hasDeclaredLength && size + incoming >= maxCapacity / TRUSTED_FRACTION
+                    ? maxCapacity
+                    : Math.min(maxCapacity, Math.max(size + incoming, 2 * bytes.length));
             if (!memory.reserve(capacity, newCapacity)) {
                 end(() -> outcome.onRejected(Problem.OVERLOADED.response(
                         "too many large bodies are in flight on this node: retry, or use another node")));

@@ -56,7 +56,7 @@ public record UndertowServer(
     private static final int IO_THREADS = 2;
     private static final int WORKER_THREADS = 4;
     private static final int BUFFER_BYTES = 16 << 10;
-    private static final int RECEIVE_BUFFER_BYTES = 128 << 10;
+
     private static final int SEND_BUFFER_BYTES = 128 << 10;
 
     /** The maximum size of a message's headers, plus an allowance for ordinary HTTP headers. */
@@ -194,9 +194,9 @@ public record UndertowServer(
                 .set(Options.TCP_NODELAY, true)
                 .set(Options.REUSE_ADDRESSES, true)
                 .set(Options.BACKLOG, 1_000)
-                // Small, because the kernel buffers this much for each client that keeps sending.
-                .set(Options.RECEIVE_BUFFER, RECEIVE_BUFFER_BYTES)
                 // Small, because data accepted by the kernel counts as delivered even if the client never reads it.
+                // The receive buffer is left to the kernel: a fixed size would cap an upload at that much per round
+                // trip.
                 .set(Options.SEND_BUFFER, SEND_BUFFER_BYTES)
                 // XNIO accepts connections before the limiter can reject them. Without this limit, a burst would
                 // exhaust the file descriptors.

@@ -37,8 +37,11 @@ import org.jspecify.annotations.Nullable;
 public final class ClientSession {
     /** The maximum number of batches in flight. The state retains the results of as many. */
     public static final int WINDOW = 8;
-    /** The limit for a batch of several commands; a larger command is sent alone. */
-    static final int MAX_BATCH_BYTES = 1 << 20;
+    /**
+     * The limit for a batch of several commands; a larger command is sent alone. From 512 KiB on, an array is humongous for
+     * G1 on a small heap: it takes a whole region, and may start a collection on every member.
+     */
+    static final int MAX_BATCH_BYTES = 500 << 10;
 
     static final int MAX_BATCH_COMMANDS = 2_048;
     private static final int MAX_COMMAND_BYTES = CommandCodec.MAX_BATCH_BYTES - CommandCodec.MAX_BATCH_OVERHEAD;

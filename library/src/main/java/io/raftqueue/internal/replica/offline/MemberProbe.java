@@ -9,6 +9,7 @@ import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Map;
 import java.util.UUID;
@@ -60,7 +61,7 @@ final class MemberProbe implements PeerPort.Listener {
                     if (!listener.found.containsKey(address)) {
                         var hello =
                                 new Envelope(null, anonymous, name, localAddress.toString(), null, new Hello(address));
-                        connections.send(address, null, PeerCodec.encode(hello), false);
+                        connections.send(address, null, PeerCodec.encodeParts(hello), false);
                     }
                 }
                 Thread.sleep(PAUSE_MILLIS);
@@ -85,7 +86,7 @@ final class MemberProbe implements PeerPort.Listener {
     }
 
     @Override
-    public void onFrame(HostPort source, byte[] frame, boolean inline) {
+    public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
         Envelope envelope = PeerCodec.decode(frame);
         if (envelope.message() instanceof HelloResponse response) {
             found.put(response.probedAddress(), new ProbeResult(envelope.sender(), response, null));

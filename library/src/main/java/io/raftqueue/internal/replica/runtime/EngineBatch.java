@@ -34,7 +34,7 @@ final class EngineBatch {
             }
             long all = 0;
             for (int i = 0; i < command.bodies(); i++) {
-                int size = command.body(i).payload().length;
+                int size = command.body(i).size();
                 all += size;
                 if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
                     return new MessageTooLargeException("not applied: message " + (i + 1) + " for queue "

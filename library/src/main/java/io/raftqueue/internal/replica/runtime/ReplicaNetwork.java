@@ -12,8 +12,10 @@ import io.raftqueue.internal.replica.PeerInbox;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -99,7 +101,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     @Override
     public void send(String raftAddress, Envelope message) {
         UUID to = message.target();
-        byte[] frame = PeerCodec.encode(message);
+        ByteParts frame = PeerCodec.encodeParts(message);
         String name = tls == null || to == null ? null : inbox().idOf(to);
         if (message.message() instanceof PeerMessage.Presence) {
             connections.sendPresence(raftAddress, name, frame);
@@ -141,7 +143,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
     }
 
     @Override
-    public void onFrame(HostPort source, byte[] frame, boolean inline) {
+    public void onFrame(HostPort source, ByteBuffer frame, boolean inline) {
         Envelope envelope = PeerCodec.decode(frame);
         TlsConnection peerTls = verified.get(source);
         if (peerTls != null) {
@@ -150,9 +152,9 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         inbox().validate(envelope);
         Verdict verdict = classifySender(source, envelope.sender());
         if (verdict == Verdict.ACCEPT) {
-            thread.executeForPeer(() -> inbox().receive(envelope), frame.length, inline);
+            thread.executeForPeer(() -> inbox().receive(envelope), frame.remaining(), inline);
         } else if (verdict == Verdict.REJECT) {
-            thread.executeForPeer(() -> inbox().rejectDuplicateProcess(envelope), frame.length, false);
+            thread.executeForPeer(() -> inbox().rejectDuplicateProcess(envelope), frame.remaining(), false);
         }
     }
 

@@ -24,6 +24,7 @@ import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -114,7 +115,7 @@ class HostilePeerTest {
 
     private static void write(OutputStream out, byte[] payload) throws IOException {
         ByteBuffer frame = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(frame, payload);
+        Frames.writeHeader(frame, ByteParts.of(payload));
         out.write(frame.put(payload).array());
     }
 

@@ -14,6 +14,7 @@ import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.wire.ByteParts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -40,7 +41,7 @@ class PeerPortTest {
 
     private static byte[] frame(byte[] payload) {
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);
-        Frames.writeHeader(bytes, payload);
+        Frames.writeHeader(bytes, ByteParts.of(payload));
         return bytes.put(payload).array();
     }
 

@@ -15,6 +15,7 @@ import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,7 @@ class ReplicaNetworkTest implements BatchProcessor {
         raft.start("node02", this);
         try {
             network.onGreeting(plain, PROCESS);
-            network.onFrame(plain, firstEntries(), false);
+            network.onFrame(plain, ByteBuffer.wrap(firstEntries()), false);
             network.onGreeting(secure, PROCESS);
 
             network.onClosed(plain);
