@@ -1,17 +1,18 @@
 package io.raftqueue.internal.httpclient;
 
+import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionPool implements AutoCloseable {
     /** Shorter than the idle timeouts of nodes, load balancers and firewalls. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Any response shows that the server is alive. This route needs no token. */
+    private static final HttpRequest PROBE = new HttpRequest("GET", "/livez", List.of(), new byte[0]);
 
     private record Idle(ServerConnection connection, long since) {}
 
@@ -33,7 +37,13 @@ public final class ConnectionPool implements AutoCloseable {
     private final Deque<Idle> idle = new ConcurrentLinkedDeque<>();
 
     private final AtomicBoolean evictionScheduled = new AtomicBoolean();
-    private final AtomicInteger failedConnects = new AtomicInteger();
+    private final HostAddresses addresses;
+    private final Watchdog watchdog;
+
+    /** The address of each thread's last request. Another thread may have failed over since. */
+    @SuppressWarnings("ThreadLocalUsage") // the state is per pool
+    private final ThreadLocal<InetSocketAddress> lastUsed = new ThreadLocal<>();
+
     private volatile boolean closed;
 
     /**
@@ -43,6 +53,16 @@ public final class ConnectionPool implements AutoCloseable {
      * @param timer times out requests and idle connections; it should remove cancelled tasks
      */
     public ConnectionPool(ServerAddress server, @Nullable Supplier<SSLContext> tls, ScheduledExecutorService timer) {
+        this(server, tls, timer, HostPort::resolveAll);
+    }
+
+    ConnectionPool(
+            ServerAddress server,
+            @Nullable Supplier<SSLContext> tls,
+            ScheduledExecutorService timer,
+            HostAddresses.Resolver resolver) {
+        this.addresses = new HostAddresses(resolver);
+        this.watchdog = new Watchdog(timer, this::checkTimeouts);
         this.server = server;
         this.tls = tls;
         this.timer = timer;
@@ -53,27 +73,35 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /**
-     * Sends a request once, and waits for the head of the response. An interrupt closes the connection.
+     * Sends a request once, and waits for the head of the response. The exchange may take any time as long as it makes
+     * progress; see {@link RequestTimeout}. An interrupt closes the connection.
      *
-     * @param readTimeoutMillis the maximum time without data from the server
-     * @param totalTimeoutMillis the maximum time for the whole exchange, including the response body
+     * @param progressTimeoutMillis the maximum time without progress, also while the response body is read
+     * @param serverWaitMillis how much longer the server may take to begin its response, as for a long poll
      * @throws NotSentException if the server certainly did not receive the request
-     * @throws SocketTimeoutException if either timeout expires
+     * @throws SocketTimeoutException if the timeout expires
      */
-    public ClientResponse send(HttpRequest request, int readTimeoutMillis, long totalTimeoutMillis) throws IOException {
+    public ClientResponse send(HttpRequest request, int progressTimeoutMillis, long serverWaitMillis)
+            throws IOException {
+        return send(request, new RequestTimeout(watchdog, progressTimeoutMillis, serverWaitMillis, Watchdog.NEVER));
+    }
+
+    /** Like {@link #send(HttpRequest, int, long)}, with one timeout for the whole exchange, including the response body. */
+    public ClientResponse sendWithin(HttpRequest request, long totalTimeoutMillis) throws IOException {
+        return send(request, new RequestTimeout(watchdog, Integer.MAX_VALUE, 0, totalTimeoutMillis));
+    }
+
+    private ClientResponse send(HttpRequest request, RequestTimeout timeout) throws IOException {
+        addresses.refreshIfDue();
         ServerConnection pooled = reusable();
-        ServerConnection connection = pooled == null ? unconnected() : pooled;
-        Future<?> deadline = timer.schedule(connection::timeOut, totalTimeoutMillis, TimeUnit.MILLISECONDS);
+        ServerConnection connection = pooled == null ? connect(timeout) : pooled;
         ClientResponse response = null;
         try {
-            connection.setReadTimeout(readTimeoutMillis);
-            if (pooled == null) {
-                connect(connection);
-            }
-            response = new ClientResponse(this, connection, connection.exchange(request), deadline);
+            lastUsed.set(connection.address());
+            connection.setTimeout(timeout);
+            response = new ClientResponse(this, connection, connection.exchange(request, timeout), timeout);
+            timeout.pause();
             return response;
-        } catch (NotSentException e) {
-            throw e;
         } catch (SSLHandshakeException e) {
             // With TLS 1.3, the first read reveals that the server rejected this client. Without such an alert, the
             // connection simply closed, possibly after the request was received.
@@ -84,7 +112,6 @@ public final class ConnectionPool implements AutoCloseable {
             throw connection.translate(e);
         } finally {
             if (response == null) {
-                deadline.cancel(false);
                 discard(connection);
             }
         }
@@ -92,7 +119,8 @@ public final class ConnectionPool implements AutoCloseable {
 
     private @Nullable ServerConnection reusable() {
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
-            if (next.connection().isReusable()) {
+            if (next.connection().address().equals(addresses.current())
+                    && next.connection().isReusable()) {
                 return next.connection();
             }
             discard(next.connection());
@@ -100,29 +128,88 @@ public final class ConnectionPool implements AutoCloseable {
         return null;
     }
 
-    private ServerConnection unconnected() throws NotSentException {
-        try {
-            var connection = new ServerConnection(server);
-            open.add(connection);
-            return connection;
-        } catch (IOException noDescriptor) {
-            throw new NotSentException(noDescriptor);
+    /** Connects, skipping addresses that refuse at once, such as the IPv6 address of a server that has only IPv4. */
+    private ServerConnection connect(RequestTimeout timeout) throws NotSentException {
+        for (int attempt = 1; ; attempt++) {
+            HostPort proxy = null;
+            InetSocketAddress address;
+            try {
+                proxy = ServerConnection.proxyFor(server);
+                address = addresses.select(proxy == null ? server.hostPort() : proxy);
+            } catch (IOException e) {
+                throw new NotSentException(ServerConnection.unreachable(proxy, e));
+            } catch (RuntimeException e) {
+                throw new NotSentException(e);
+            }
+            lastUsed.set(address);
+            try {
+                return connect(address, proxy, timeout);
+            } catch (IOException | RuntimeException e) {
+                if (Thread.currentThread().isInterrupted()) {
+                    throw new NotSentException(e); // not the fault of this address
+                }
+                addresses.failed(address);
+                if (!(e instanceof SocketException) || attempt >= addresses.count()) {
+                    throw new NotSentException(e);
+                }
+            }
         }
     }
 
-    private void connect(ServerConnection connection) throws NotSentException {
+    private ServerConnection connect(InetSocketAddress address, @Nullable HostPort proxy, RequestTimeout timeout)
+            throws IOException {
+        SSLContext context = tls == null ? null : tls.get();
+        var connection = new ServerConnection(server, address, proxy);
+        boolean connected = false;
         try {
+            open.add(connection);
             if (closed) { // if closed later, close() finds this connection
                 throw new IOException("the client is closed");
             }
-            connection.open(tls == null ? null : tls.get(), failedConnects.get());
-        } catch (IOException | RuntimeException e) {
-            failedConnects.incrementAndGet();
-            throw new NotSentException(e instanceof IOException failure ? connection.translate(failure) : e);
+            connection.setTimeout(timeout);
+            connection.open(context, timeout);
+            connected = true;
+            return connection;
+        } catch (IOException e) {
+            throw connection.translate(e);
+        } finally {
+            if (!connected) {
+                discard(connection);
+            }
+        }
+    }
+
+    private void checkTimeouts() {
+        for (ServerConnection connection : open) {
+            RequestTimeout timeout = connection.timeout();
+            if (timeout != null) {
+                switch (timeout.check()) {
+                    case WAIT -> {}
+                    case PROBE -> Background.run("raftqueue-probe", () -> probe(connection, timeout));
+                    case EXPIRED -> connection.timeOut(timeout);
+                }
+            }
+        }
+    }
+
+    /** Extends the timeout of a silent request if its server responds on another connection. */
+    private void probe(ServerConnection silent, RequestTimeout timeout) {
+        var probeTimeout = new RequestTimeout(watchdog, timeout.progressMillis(), 0, Watchdog.NEVER);
+        try {
+            ServerConnection connection = connect(silent.address(), silent.proxy(), probeTimeout);
+            try {
+                connection.exchange(PROBE, probeTimeout);
+            } finally {
+                discard(connection);
+            }
+            timeout.serverIsAlive();
+        } catch (IOException e) {
+            // the silent request times out, and reports that
         }
     }
 
     void release(ServerConnection connection, boolean reusable) {
+        connection.setTimeout(null);
         if (reusable) {
             idle.addFirst(new Idle(connection, System.nanoTime()));
             scheduleEviction();
@@ -149,10 +236,16 @@ public final class ConnectionPool implements AutoCloseable {
     }
 
     /**
-     * Closes the idle connections, so that the next request opens a new one, which a load balancer may route to another
+     * Abandons the IP address of the calling thread's last request: the next connection resolves the host again and
+     * uses its next address. Also closes the idle connections, because a load balancer may route a new one to another
      * server.
      */
     public void failOver() {
+        InetSocketAddress used = lastUsed.get();
+        InetSocketAddress failed = used == null ? addresses.current() : used;
+        if (failed != null) {
+            addresses.failed(failed);
+        }
         for (Idle next = idle.pollFirst(); next != null; next = idle.pollFirst()) {
             discard(next.connection());
         }
@@ -160,7 +253,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     /** Returns how many addresses the host had when it was last resolved; at least 1. */
     public int addressCount() {
-        return 1;
+        return addresses.count();
     }
 
     private void discard(ServerConnection connection) {
@@ -173,5 +266,6 @@ public final class ConnectionPool implements AutoCloseable {
     public void close() {
         closed = true;
         open.forEach(this::discard);
+        watchdog.cancel();
     }
 }

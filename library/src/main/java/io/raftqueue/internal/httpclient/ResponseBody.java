@@ -54,6 +54,11 @@ final class ResponseBody {
         }
     }
 
+    /** Returns the number of unread bytes, or -1 if it is unknown. */
+    long remainingLength() {
+        return moreChunks ? -1 : remaining;
+    }
+
     /** Whether the whole body has been read, so that the next bytes belong to another response. */
     boolean isComplete() {
         return remaining == 0 && !moreChunks;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.httpclient;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.HostPort;
 import java.io.BufferedInputStream;
@@ -12,7 +13,6 @@ import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.ByteBuffer;
@@ -35,36 +35,54 @@ final class ServerConnection {
     /** Bounds each write, because the JDK copies it into a native buffer that each thread retains. */
     private static final int CHUNK_BYTES = 128 << 10;
 
-    private final HostPort server;
-    private final String authority;
+    private final ServerAddress server;
+    private final InetSocketAddress address;
+    private final @Nullable HostPort proxy;
     private final SocketChannel channel = SocketChannel.open();
+    private final ByteBuffer scratch = ByteBuffer.allocate(1);
+    private final String authority;
     private String prefix;
     private InputStream in = InputStream.nullInputStream();
     private OutputStream out = OutputStream.nullOutputStream();
     private volatile boolean timedOut;
 
-    ServerConnection(ServerAddress address) throws IOException {
-        this.server = address.hostPort();
-        this.authority = address.authority();
-        this.prefix = address.pathPrefix();
+    /** The timeout of the request in flight; null while the connection is idle. */
+    @GuardedBy("this")
+    private @Nullable RequestTimeout timeout;
+
+    /** @param address the IP address of the proxy if there is one, and otherwise that of the server */
+    ServerConnection(ServerAddress server, InetSocketAddress address, @Nullable HostPort proxy) throws IOException {
+        this.server = server;
+        this.address = address;
+        this.proxy = proxy;
+        this.authority = server.authority();
+        this.prefix = server.pathPrefix();
+    }
+
+    InetSocketAddress address() {
+        return address;
+    }
+
+    @Nullable
+    HostPort proxy() {
+        return proxy;
     }
 
     /**
      * Connects.
      *
      * @param tls null for plain HTTP
-     * @param attempt selects one of the host's addresses, round-robin
      */
-    void open(@Nullable SSLContext tls, int attempt) throws IOException {
-        HostPort proxy = proxy(tls == null ? "http" : "https");
+    void open(@Nullable SSLContext tls, RequestTimeout requestTimeout) throws IOException {
         Socket socket = channel.socket();
         socket.setTcpNoDelay(true);
+        requestTimeout.pause(); // connecting has its own timeout
         try {
-            List<InetSocketAddress> all = (proxy == null ? server : proxy).resolveAll(0);
-            socket.connect(all.get(Math.floorMod(attempt, all.size())), CONNECT_MILLIS);
+            socket.connect(address, CONNECT_MILLIS);
         } catch (IOException e) {
-            throw proxy == null ? e : new ConnectException("proxy " + proxy + " is unreachable: " + Causes.oneLine(e));
+            throw unreachable(proxy, e);
         }
+        requestTimeout.awaitProgress();
         if (channel.getLocalAddress().equals(channel.getRemoteAddress())) {
             // TCP self-connect: the OS chose the server's port as the local port. Reset, so that a node can bind it
             // immediately.
@@ -83,9 +101,18 @@ final class ServerConnection {
         out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
     }
 
-    private @Nullable HostPort proxy(String scheme) {
+    /** Blames a failure to connect on the proxy, if there is one. */
+    static IOException unreachable(@Nullable HostPort proxy, IOException failure) {
+        return proxy == null
+                ? failure
+                : new ConnectException("proxy " + proxy + " is unreachable: " + Causes.oneLine(failure));
+    }
+
+    /** Returns the JVM's HTTP proxy for this server, or null. */
+    static @Nullable HostPort proxyFor(ServerAddress server) {
         ProxySelector selector = ProxySelector.getDefault();
-        List<Proxy> all = selector == null ? List.of() : selector.select(URI.create(scheme + "://" + server));
+        String url = (server.https() ? "https://" : "http://") + server.hostPort();
+        List<Proxy> all = selector == null ? List.of() : selector.select(URI.create(url));
         return !all.isEmpty()
                         && all.get(0).type() == Proxy.Type.HTTP
                         && all.get(0).address() instanceof InetSocketAddress address
@@ -94,8 +121,9 @@ final class ServerConnection {
     }
 
     private void tunnel(Socket socket, HostPort proxy) throws IOException {
-        var connect = new HttpRequest("CONNECT", server.toString(), List.of(), new byte[0]);
-        socket.getOutputStream().write(connect.head("", server.toString()).getBytes(StandardCharsets.US_ASCII));
+        String target = server.hostPort().toString();
+        var connect = new HttpRequest("CONNECT", target, List.of(), new byte[0]);
+        socket.getOutputStream().write(connect.head("", target).getBytes(StandardCharsets.US_ASCII));
         int status = ResponseHead.read(socket.getInputStream()).status();
         if (status >= 300) {
             throw new ConnectException("proxy " + proxy + " responds with HTTP " + status
@@ -104,7 +132,8 @@ final class ServerConnection {
     }
 
     private Socket startTls(Socket plain, SSLContext tls) throws IOException {
-        var socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
+        var socket = (SSLSocket) tls.getSocketFactory()
+                .createSocket(plain, server.hostPort().host(), server.hostPort().port(), true);
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
@@ -116,19 +145,23 @@ final class ServerConnection {
         return request.head(prefix, authority).getBytes(StandardCharsets.US_ASCII);
     }
 
-    ResponseHead exchange(HttpRequest request) throws IOException {
+    ResponseHead exchange(HttpRequest request, RequestTimeout requestTimeout) throws IOException {
         byte[] body = request.body();
         try {
+            requestTimeout.awaitProgress();
             out.write(head(request));
             for (int from = 0; from < body.length; from += CHUNK_BYTES) {
-                out.write(body, from, Math.min(CHUNK_BYTES, body.length - from));
+                int length = Math.min(CHUNK_BYTES, body.length - from);
+                requestTimeout.awaitWrite(from + length);
+                out.write(body, from, length);
             }
             out.flush();
         } catch (IOException writeFailure) {
-            ResponseHead early =
-                    ResponseHead.read(in); // the server may have sent an early response; if not, this fails too
+            // The server may have sent an early response; if not, this fails too.
+            ResponseHead early = ResponseHead.read(in);
             return new ResponseHead(early.status(), false, early.headers());
         }
+        requestTimeout.awaitHead(body.length);
         return ResponseHead.read(in);
     }
 
@@ -136,13 +169,12 @@ final class ServerConnection {
         return in;
     }
 
-    /** Sets the timeout of subsequent reads. */
-    void setReadTimeout(int millis) {
-        try {
-            channel.socket().setSoTimeout(millis);
-        } catch (SocketException closed) {
-            // the next read reports it
-        }
+    synchronized void setTimeout(@Nullable RequestTimeout requestTimeout) {
+        timeout = requestTimeout;
+    }
+
+    synchronized @Nullable RequestTimeout timeout() {
+        return timeout;
     }
 
     /**
@@ -152,7 +184,7 @@ final class ServerConnection {
     boolean isReusable() {
         try {
             channel.configureBlocking(false);
-            boolean quiet = channel.read(ByteBuffer.allocate(1)) == 0;
+            boolean quiet = channel.read(scratch) == 0;
             channel.configureBlocking(true);
             return quiet && in.available() == 0;
         } catch (IOException ended) {
@@ -160,15 +192,18 @@ final class ServerConnection {
         }
     }
 
-    /** Closes the connection because its request timed out. */
-    void timeOut() {
-        timedOut = true;
-        close();
+    /** Closes the connection because this timeout expired, unless its request has completed meanwhile. */
+    @SuppressWarnings("ReferenceEquality") // each request has its own instance
+    synchronized void timeOut(RequestTimeout expired) {
+        if (timeout == expired) {
+            timedOut = true;
+            close();
+        }
     }
 
     /** Returns the failure, or a timeout exception if a timeout caused it. */
     IOException translate(IOException failure) {
-        return timedOut ? new SocketTimeoutException("no complete response in time") : failure;
+        return timedOut ? new SocketTimeoutException("no progress in time") : failure;
     }
 
     /** Aborts any I/O in progress. Never blocks, and therefore sends no TLS close_notify. */

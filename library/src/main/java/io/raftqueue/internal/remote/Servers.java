@@ -203,8 +203,7 @@ final class Servers implements AutoCloseable {
                 ? List.of("Content-Type", BYTES)
                 : List.of("Content-Type", BYTES, "Authorization", "Bearer " + bearerToken);
         var request = new HttpRequest("POST", "/client", headers, body);
-        try (ClientResponse response =
-                servers.get(server).send(request, (int) (waitMillis + timeoutMillis), waitMillis + 2 * timeoutMillis)) {
+        try (ClientResponse response = servers.get(server).send(request, (int) timeoutMillis, waitMillis)) {
             return new Reply(response.status(), response.readAllBytes());
         } catch (IOException e) {
             unresponsive = server;

@@ -80,8 +80,8 @@ class ConnectionPoolTest {
         });
     }
 
-    private String get(ConnectionPool from, int readTimeout, int totalTimeout) throws IOException {
-        try (ClientResponse response = from.send(GET, readTimeout, totalTimeout)) {
+    private String get(ConnectionPool from, int progressTimeout, int serverWait) throws IOException {
+        try (ClientResponse response = from.send(GET, progressTimeout, serverWait)) {
             return new String(response.readAllBytes(), ISO_8859_1);
         }
     }
@@ -136,14 +136,19 @@ class ConnectionPoolTest {
     void eitherTimeoutEndsStalledResponse() {
         respondWith("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello", false);
         assertThatThrownBy(() -> get(pool, 100, LONG_TIMEOUT_MILLIS)).isInstanceOf(SocketTimeoutException.class);
-        assertThatThrownBy(() -> get(pool, LONG_TIMEOUT_MILLIS, 1_000)).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> {
+                    try (ClientResponse response = pool.sendWithin(GET, 1_000)) {
+                        response.readAllBytes();
+                    }
+                })
+                .isInstanceOf(SocketTimeoutException.class);
     }
 
     @Test
     void blockedWriteTimesOut() {
         var large = new HttpRequest("POST", "/", List.of(), new byte[32 << 20]);
-        assertThatThrownBy(() -> pool.send(large, LONG_TIMEOUT_MILLIS, 1_000))
-                .isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> pool.sendWithin(large, 1_000)).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(() -> pool.send(large, 300, 0)).isInstanceOf(SocketTimeoutException.class);
     }
 
     @Test

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.simulation.FaultProxy;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -11,15 +11,11 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** An HTTP proxy in front of nodes that handles each request according to the test's rule. */
 final class Balancer implements AutoCloseable {
     /** Sends no response and keeps the connection open. */
     static final byte[] NO_RESPONSE = {};
-
-    private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 
     interface Rule {
         /**
@@ -37,12 +33,12 @@ final class Balancer implements AutoCloseable {
 
     Balancer(Rule rule) throws IOException {
         this.rule = rule;
-        LossyProxy.startDaemon(() -> {
+        FaultProxy.startDaemon(() -> {
             for (int next = 0; ; next++) {
                 Socket client = listening.accept();
                 int connection = next;
                 open.add(client);
-                LossyProxy.startDaemon(() -> serve(connection, client));
+                FaultProxy.startDaemon(() -> serve(connection, client));
             }
         });
     }
@@ -78,16 +74,10 @@ final class Balancer implements AutoCloseable {
     }
 
     private static byte[] read(InputStream in) throws IOException {
+        FaultProxy.Request head = FaultProxy.readHead(in);
         var message = new ByteArrayOutputStream();
-        while (!message.toString(StandardCharsets.US_ASCII).endsWith("\r\n\r\n")) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException();
-            }
-            message.write(next);
-        }
-        Matcher length = LENGTH.matcher(message.toString(StandardCharsets.US_ASCII));
-        message.write(in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0));
+        message.write(head.head().getBytes(StandardCharsets.ISO_8859_1));
+        message.write(in.readNBytes(head.bodyBytes()));
         return message.toByteArray();
     }
 

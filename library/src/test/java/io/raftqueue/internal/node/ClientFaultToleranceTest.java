@@ -8,6 +8,8 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.FaultProxy.Fault;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +41,7 @@ class ClientFaultToleranceTest {
     private ClusterFixture cluster;
     private List<Integer> ports;
     private final HttpAdapter[] http = new HttpAdapter[NODES];
-    private final List<LossyProxy> network = new ArrayList<>();
+    private final List<FaultProxy> network = new ArrayList<>();
     private RaftQueueClient client;
 
     @BeforeEach
@@ -48,10 +50,10 @@ class ClientFaultToleranceTest {
         ports = FreePorts.of(NODES);
         for (int node = 1; node <= NODES; node++) {
             serve(node);
-            network.add(new LossyProxy(ports.get(node - 1)));
+            network.add(new FaultProxy("localhost:" + ports.get(node - 1)).every(10, Fault.LOSE_RESPONSE));
         }
         client = RaftQueueClient.builder()
-                .to(network.stream().map(LossyProxy::address).toArray(String[]::new))
+                .to(network.stream().map(FaultProxy::address).toArray(String[]::new))
                 .timeout(Duration.ofSeconds(60))
                 .open();
     }
@@ -68,7 +70,7 @@ class ClientFaultToleranceTest {
         for (HttpAdapter endpoint : http) {
             endpoint.close();
         }
-        for (LossyProxy endpoint : network) {
+        for (FaultProxy endpoint : network) {
             endpoint.close();
         }
         cluster.close();
@@ -101,7 +103,9 @@ class ClientFaultToleranceTest {
         }
         inFlight.forEach(CompletableFuture::join);
 
-        assertThat(network.stream().mapToInt(endpoint -> endpoint.dropped.get()).sum())
+        assertThat(network.stream()
+                        .mapToInt(endpoint -> endpoint.count(Fault.LOSE_RESPONSE))
+                        .sum())
                 .isPositive();
         List<String> stored = cluster.queue(cluster.awaitLeader()).browse(10_000).stream()
                 .map(message -> message.payload())

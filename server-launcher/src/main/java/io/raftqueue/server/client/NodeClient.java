@@ -191,10 +191,7 @@ public final class NodeClient {
                             node,
                             server -> new ConnectionPool(
                                     ServerAddress.of(server, tls != null), tls == null ? null : () -> tls, TIMER))
-                    .send(
-                            new HttpRequest(method, path, headers, body),
-                            (int) Math.min(Integer.MAX_VALUE, requestTimeout.toMillis()),
-                            requestTimeout.toMillis());
+                    .sendWithin(new HttpRequest(method, path, headers, body), requestTimeout.toMillis());
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while waiting for " + node);
