@@ -53,9 +53,11 @@ final class TakenBatch<T> implements TakenMessages<T> {
                 decoded.add(ReplicatedQueue.message(next.encoded(), queue.payload(next)));
             } catch (RuntimeException e) {
                 boolean first = decoded.isEmpty();
-                var others = queue.putBackAndWait(taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
+                if (returned == null) { // otherwise all were returned, and may now belong to another caller
+                    var others = queue.putBackAndWait(taken.subList(decoded.size() + (first ? 1 : 0), taken.size()));
+                    returned = first ? others : null;
+                }
                 if (first) {
-                    returned = others;
                     undecodable = e;
                     throw e;
                 }

@@ -62,6 +62,7 @@ public final class ClientService {
     private final NodeOptions options;
     private final Executor readers;
     private final WaitingClients arrivals;
+    private final PutBackVerifier putBacks;
 
     /**
      * Creates the service of one node.
@@ -79,13 +80,20 @@ public final class ClientService {
         this.currentStatus = currentStatus;
         this.options = options;
         this.readers = readers;
+        this.putBacks = new PutBackVerifier(backend);
         this.arrivals = new WaitingClients(backend, timer);
+    }
+
+    /** Starts rejecting forged put-backs. Call it before serving clients whose roles are restricted. */
+    public void verifyPutBacks() {
+        putBacks.enable();
     }
 
     /** Handles a request. Rejections are reported in the response. Only a long poll may be cancelled. */
     public CompletableFuture<byte[]> respond(ClientRequest request, ClientPermissions permissions) {
         if (request instanceof ClientRequest.Apply apply) {
-            return apply(apply, permissions);
+            return putBacks.prepare(apply.batch().commands(), permissions, System.nanoTime() + TIMEOUT_NANOS)
+                    .thenCompose(prepared -> apply(apply, permissions));
         }
         CompletableFuture<ProtocolResponse> response;
         try {
@@ -210,6 +218,10 @@ public final class ClientService {
     private void check(Command command, ClientPermissions permissions) {
         check(permissions, role(command), command.queue());
         command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
+        if (command instanceof Command.PutBack) {
+            putBacks.check(command, permissions);
+            return; // size limits are for new messages: these may be older than a lowered limit
+        }
         long all = 0;
         for (int i = 0; i < command.bodies(); i++) {
             int size = command.body(i).size();

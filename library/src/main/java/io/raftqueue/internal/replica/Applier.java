@@ -120,19 +120,20 @@ final class Applier {
         if (outcome instanceof Outcome.Fenced || outcome instanceof Outcome.Gap) {
             core.forwarded.forget(batch.node(), batch.epoch());
         }
-        if (!isLocal && outcome instanceof Outcome.Applied applied) {
-            retainForClients(batch, applied.results());
+        if (outcome instanceof Outcome.Applied applied) {
+            recordClientTakes(batch, applied.results());
         }
         if (isLocal && batch.epoch() == core.session.epoch()) {
             onOutcome(batch.serial(), outcome);
         }
     }
 
-    /** Retains taken messages, because a client that missed another member's response may fetch them from this one. */
-    private void retainForClients(CommandBatch batch, List<Result> results) {
+    /** A client may retry its take on this member, or return the messages here, wherever it took them. */
+    private void recordClientTakes(CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
             if (batch.commands().get(i) instanceof ClientCommand && results.get(i) instanceof Result.Taken taken) {
                 core.snapshots.unread.retain(List.of(taken), core.now());
+                core.takes.onTaken(taken);
             }
         }
     }

@@ -118,6 +118,11 @@ public interface QueueBackend extends AutoCloseable {
     @Nullable
     MessageBody cachedBody(long bodyQueue, long body);
 
+    /** Returns the record of the messages that remote clients took, or null if this backend keeps none. */
+    default @Nullable TakeLedger takeLedger() {
+        return null;
+    }
+
     /** Allows the log to delete the bodies of these messages: the caller has read them or does not want them. */
     default void releaseBodies(Result.Taken taken) {}
 

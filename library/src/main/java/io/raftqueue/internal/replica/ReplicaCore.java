@@ -73,6 +73,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     final LogSync sync;
     final LatencyHistogram fsyncLatency = new LatencyHistogram();
     final LatencyHistogram commitLatency = new LatencyHistogram();
+    final TakeLedger takes;
     final StateWatcher stateWatcher;
     final ClockSkewMonitor clocks = new ClockSkewMonitor();
 
@@ -99,7 +100,8 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         UUID self = env.self().incarnation();
         long epoch = ClientSession.epochOf(
                 env.self().identity().epoch(), env.uuids().get().hashCode());
-        this.stateWatcher = new StateWatcher(log, env.events());
+        this.takes = new TakeLedger(log::body, env.background());
+        this.stateWatcher = new StateWatcher(log, env.events(), takes);
         this.applier = new Applier(this);
         this.consensus = consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random());
         this.membership = new Membership(

@@ -82,6 +82,10 @@ public final class ReplicaFacade {
         return core.stateWatcher.all();
     }
 
+    public TakeLedger takeLedger() {
+        return core.takes;
+    }
+
     public long secret() {
         return core.stateWatcher.secret();
     }

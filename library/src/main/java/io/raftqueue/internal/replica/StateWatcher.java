@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateWatcher extends BodyIndexUpdater {
     private final ReplicaEvents events;
+    private final TakeLedger takes;
     private final Map<String, ReplicatedQueueStats> statsByQueue = new ConcurrentSkipListMap<>();
 
     private volatile long secret;
 
-    StateWatcher(SegmentedLog log, ReplicaEvents events) {
+    StateWatcher(SegmentedLog log, ReplicaEvents events, TakeLedger takes) {
         super(log.messages());
+        this.takes = takes;
         this.events = events;
     }
 
@@ -28,6 +30,7 @@ final class StateWatcher extends BodyIndexUpdater {
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
         statsByQueue.remove(queue);
+        takes.onQueueDeleted(queueUid);
         events.queuesChanged();
     }
 
@@ -62,6 +65,7 @@ final class StateWatcher extends BodyIndexUpdater {
     void reset(QueueState state) {
         secret = state.secret();
         List<ReplicatedQueueStats> all = state.allStats();
+        takes.reset(all);
         all.forEach(f -> statsByQueue.put(f.name(), f));
         statsByQueue
                 .keySet()

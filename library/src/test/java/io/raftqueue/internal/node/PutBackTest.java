@@ -298,6 +298,21 @@ class PutBackTest {
     }
 
     @Test
+    void messagesAfterPutBackReturnsNothingAgain() {
+        RaftQueue<Integer> numbers = fixture.node.queue("orders", PayloadCodec.json(Integer.class));
+        fixture.node.queue("orders", PayloadCodec.json(Object.class)).sendAll(List.of(1, "two", 3));
+        TakenMessages<Integer> batch = numbers.pollAsync(3, LONG).join();
+        batch.putBack().join();
+        assertThat(queue.pollAsync(3, LONG).join().messages())
+                .as("another caller has them")
+                .hasSize(3);
+
+        assertThat(batch.messages()).extracting(Message::payload).containsExactly(1);
+
+        assertThat(waiting()).isEmpty();
+    }
+
+    @Test
     void pollingManyQueuesDoesNotLeak() {
         for (int i = 0; i < 1_000; i++) {
             RaftQueue<String> missing = fixture.node.queue("nowhere-" + i, PayloadCodec.string());

@@ -57,7 +57,7 @@ class StateWatcherTest {
             scenario.awaitResult(scenario.submit(leader, new Command.Send(queue, body), 60));
         }
         Reader reader = new Reader();
-        StateWatcher stored = new StateWatcher(leader.core.log, reader);
+        StateWatcher stored = new StateWatcher(leader.core.log, reader, leader.core.takes);
         stored.reset(leader.core.state());
         depths.clear();
         reader.stored = stored;
@@ -68,12 +68,15 @@ class StateWatcherTest {
     @Test
     void fullTargetOfAckAndSendIsReported() {
         List<String> full = new ArrayList<>();
-        var stored = new StateWatcher(scenario.leader().core.log, new NoOpEvents() {
-            @Override
-            public void queueFull(String queue) {
-                full.add(queue);
-            }
-        });
+        var stored = new StateWatcher(
+                scenario.leader().core.log,
+                new NoOpEvents() {
+                    @Override
+                    public void queueFull(String queue) {
+                        full.add(queue);
+                    }
+                },
+                scenario.leader().core.takes);
         QueueState state = new QueueState();
         MessageBody body = new MessageBody(new byte[8], "", Map.of(), 0, null);
         List<Command> commands = new ArrayList<>(List.of(

@@ -241,6 +241,10 @@ public final class AccessControl {
         return prefers() ? Map.of("plain", plain.sum(), "tokenless", tokenless.sum()) : Map.of();
     }
 
+    public boolean hasAccessFile() {
+        return access != null;
+    }
+
     /** Returns the digest of the access file, or null if there is none. */
     @Nullable
     public String digest() {

@@ -4,6 +4,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
+import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.spi.NodeInternals;
 
 /** The REST API of a node, with the endpoint of the Java client and the web UI. */
 public record RestApi(RaftNode node) implements Protocol {
@@ -14,6 +16,11 @@ public record RestApi(RaftNode node) implements Protocol {
         new AdminRoutes(node, server.inFlight(), server.accessControl()).addTo(routes);
         new QueueRoutes(node, server.blocking()).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
+        ClientService clients =
+                server.accessControl().hasAccessFile() ? NodeInternals.of(node).clientService() : null;
+        if (clients != null) {
+            clients.verifyPutBacks();
+        }
         var recent = new StatsHistory(node, System::nanoTime);
         new WebUiRoutes(new Overview(node, recent)).addTo(routes);
         server.scheduler().every(StatsHistory.INTERVAL_SECONDS, recent::recordSample);

@@ -23,6 +23,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
+import io.raftqueue.internal.replica.TakeLedger;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.OpenCall;
@@ -307,6 +308,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         return read(() -> core.messages(queue, states, fromId, limit));
+    }
+
+    @Override
+    public TakeLedger takeLedger() {
+        return core.takeLedger();
     }
 
     @Override

@@ -1,0 +1,169 @@
+package io.raftqueue.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.Message;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.TakenMessages;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.wire.WireWriter;
+import io.raftqueue.simulation.FreePorts;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A client with the receive role can return what it took, on any node, and nothing else. */
+@Timeout(120)
+class ClientPutBackTest {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+    private static final long QUEUE_UID = 1;
+
+    @TempDir
+    Path directory;
+
+    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+    private final String firstAddress = "localhost:" + FreePorts.one();
+    private String token;
+    private long session;
+
+    @BeforeEach
+    void addToken() throws IOException {
+        token = AccessFile.addToken(directory.resolve("access.txt"), "worker", List.of("receive", "orders"));
+    }
+
+    @AfterEach
+    void closeAll() throws Exception {
+        while (!open.isEmpty()) {
+            open.pop().close();
+        }
+    }
+
+    private <T extends AutoCloseable> T opened(T resource) {
+        open.push(resource);
+        return resource;
+    }
+
+    private RaftNodeBuilder builder(String id, String address) {
+        return RaftNode.builder().id(id).directory(directory.resolve(id)).raftAddress(address);
+    }
+
+    private RaftNode first() {
+        return opened(builder("n1", firstAddress).bootstrap().start());
+    }
+
+    private HttpAdapter serve(RaftNode node) {
+        return opened(HttpAdapter.builder(node)
+                .address("localhost:0")
+                .access(directory.resolve("access.txt"))
+                .start());
+    }
+
+    private static RaftQueue<String> orders(RaftNode node) {
+        return node.queue("orders", PayloadCodec.string()).withTimeout(WAIT);
+    }
+
+    private TakenMessages<String> take(HttpAdapter server) {
+        RaftQueueClient client = opened(RaftQueueClient.builder()
+                .to(server.address())
+                .token(token)
+                .timeout(WAIT)
+                .open());
+        return client.queue("orders", PayloadCodec.string()).pollAsync(1, WAIT).join();
+    }
+
+    private static MessageBody body(Message<String> like, String payload) {
+        return new MessageBody(
+                payload.getBytes(StandardCharsets.UTF_8),
+                "text/plain; charset=utf-8",
+                Map.of(),
+                like.sentAt().toEpochMilli(),
+                null);
+    }
+
+    /** Sends a put-back in version 1 of the protocol, and returns the response as text. */
+    private String putBack(HttpAdapter server, long id, MessageBody body) throws IOException {
+        var command = new Command.PutBack("orders", QUEUE_UID, List.of(new Command.Returned(id, body)));
+        byte[] batch = CommandCodec.encode(
+                new CommandBatch(CommandCodec.LEVEL_6, new UUID(0, ++session), 0, 1, List.of(command)));
+        byte[] request =
+                new WireWriter(64).putByte(1).putByte(1).putBytes(batch).toByteArray();
+        RawHttp.RawResponse response = RawHttp.once(
+                server.address(), "POST /client HTTP/1.1", List.of("Authorization: Bearer " + token), request);
+        assertThat(response.status()).isEqualTo(200);
+        return response.text();
+    }
+
+    private static List<String> waiting(RaftNode node) {
+        return orders(node).browse(10).stream().map(Message::payload).toList();
+    }
+
+    @Test
+    void messageAboveALoweredLimitIsReturned() throws Exception {
+        orders(first()).sendAll(List.of("x".repeat(200_000), "small"));
+        closeAll();
+        RaftNode node = opened(
+                builder("n1", firstAddress).bootstrap().maxMessageBytes(100_000).start());
+
+        take(serve(node)).putBack().get(WAIT.toSeconds(), TimeUnit.SECONDS);
+
+        assertThat(waiting(node)).extracting(String::length).containsExactly(200_000, 5);
+    }
+
+    @Test
+    void everyNodeRejectsForgeriesAndAcceptsTheOriginal() throws Exception {
+        RaftNode leader = first();
+        String address = "localhost:" + FreePorts.one();
+        RaftNode follower = opened(builder("n2", address).awaitJoin().start());
+        List<HttpAdapter> servers = List.of(serve(leader), serve(follower));
+        leader.join("n2", address, WAIT).join();
+        orders(leader).sendAll(List.of("acknowledged", "taken"));
+        orders(leader).lease().ack();
+        Message<String> taken = take(servers.get(0)).messages().get(0);
+
+        for (HttpAdapter server : servers) {
+            String altered = putBack(server, taken.id(), body(taken, "altered"));
+            String added = putBack(server, 1, body(taken, "added"));
+
+            assertThat(waiting(leader)).isEmpty();
+            assertThat(List.of(altered, added))
+                    .allSatisfy(text -> assertThat(text).contains("needs role send"));
+        }
+        putBack(servers.get(1), taken.id(), body(taken, "taken"));
+        assertThat(waiting(leader)).containsExactly("taken");
+    }
+
+    @Test
+    void messageTakenBeforeARestartIsReturned() throws Exception {
+        RaftNode before = first();
+        orders(before).send("taken");
+        Message<String> taken = take(serve(before)).messages().get(0);
+        closeAll();
+        RaftNode node = first();
+        HttpAdapter server = serve(node);
+        node.awaitReady(WAIT);
+
+        putBack(server, taken.id(), body(taken, "taken"));
+
+        assertThat(waiting(node)).containsExactly("taken");
+    }
+}
