@@ -8,6 +8,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.PayloadMode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Locale;
@@ -64,6 +65,7 @@ public final class MessageLines {
                         message.headers(),
                         message.sentAt(),
                         message.key()),
+                PayloadMode.AUTO,
                 extraFields.toString());
         line.write('\n');
         for (byte[] chunk : line.chunks()) {

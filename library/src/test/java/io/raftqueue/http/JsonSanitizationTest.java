@@ -8,6 +8,7 @@ import io.raftqueue.RaftNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -58,6 +59,66 @@ class JsonSanitizationTest {
 
     private static JsonNode messages(RawHttp.RawResponse response) throws IOException {
         return new ObjectMapper().readTree(response.body()).path("messages");
+    }
+
+    private List<String> receiveOnEveryRoute(String json, String form) throws IOException {
+        var responses = new ArrayList<String>();
+        for (String route : List.of(
+                "POST /queues/default/receive",
+                "POST /queues/default/lease",
+                "GET /recieve",
+                "GET /receive",
+                "GET /queues/default/messages")) {
+            request("DELETE /queues/default", null);
+            request("POST /queues/default/messages", json);
+            responses.add(request(route + "?payload=" + form, "").text());
+        }
+        return responses;
+    }
+
+    @Test
+    void exactFormKeepsEveryByte() throws IOException {
+        String json = "\uFEFF{ \"amount\" : 1.50,\r\n  \"note\": \"\\ud83d\" }\n";
+        String base64 = Base64.getEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8));
+
+        assertThat(receiveOnEveryRoute(json, "exact"))
+                .allSatisfy(text -> assertThat(text)
+                        .contains("\"payloadBase64\":\"" + base64 + "\"")
+                        .doesNotContain("\"payload\""));
+    }
+
+    @Test
+    void embeddedFormEmbedsAllValidJson() throws IOException {
+        var valid = new ArrayList<>(UNPORTABLE.subList(1, UNPORTABLE.size())); // the first is not JSON to Jackson
+        valid.addAll(UNPAIRED_SURROGATES.keySet());
+        for (String json : valid) {
+            assertThat(receiveOnEveryRoute(json, "embedded"))
+                    .allSatisfy(text -> assertThat(text)
+                            .containsAnyOf("\"payload\":" + json, "\"Data\":" + json)
+                            .doesNotContain("payloadBase64"));
+        }
+    }
+
+    @Test
+    void embeddedFormDoesNotEmbedInvalidJson() throws IOException {
+        RawHttp.once(
+                http.address(),
+                "POST /queues/q/messages HTTP/1.1",
+                List.of("Content-Type: application/json"),
+                new byte[] {'{'});
+
+        assertThat(request("POST /queues/q/receive?payload=embedded", "").text())
+                .contains("\"payloadBase64\":\"ew==\"");
+    }
+
+    @Test
+    void unknownFormIsRejectedBeforeAnythingIsRemoved() throws IOException {
+        assertThat(receiveOnEveryRoute("{}", "raw"))
+                .allSatisfy(text -> assertThat(text).contains("\"status\":400", "it must be auto, exact"));
+        for (String route : List.of("POST /queues/default/receive", "POST /queues/default/lease", "GET /recieve")) {
+            request(route + "?payload=", "");
+        }
+        assertThat(request("GET /recieve?payload=auto", null).head()).anyMatch(line -> line.startsWith("Message-Id"));
     }
 
     /** Programs that read payload keep working, and payloadBase64 has the exact bytes. */

@@ -55,12 +55,13 @@ public final class MessageJson {
      * @param extraFields supplies additional fields for each message, each preceded by a comma
      * @param reserve called with the size of each allocation beforehand
      */
-    public static Response list(List<EncodedMessage> messages, IntFunction<String> extraFields, LongConsumer reserve) {
+    public static Response list(
+            List<EncodedMessage> messages, PayloadMode mode, IntFunction<String> extraFields, LongConsumer reserve) {
         var out = new ResponseBuffer(reserve);
         out.write("{\"messages\":[");
         for (int i = 0; i < messages.size(); i++) {
             out.write(i == 0 ? "{" : ",{");
-            append(out, messages.get(i), extraFields.apply(i));
+            append(out, messages.get(i), mode, extraFields.apply(i));
         }
         out.write("]}\n");
         return Response.json(out).with("Cache-Control", "no-store");
@@ -71,7 +72,7 @@ public final class MessageJson {
     }
 
     /** Writes the fields of a message and the closing brace. */
-    public static void append(ResponseBuffer out, EncodedMessage message, String extraFields) {
+    public static void append(ResponseBuffer out, EncodedMessage message, PayloadMode mode, String extraFields) {
         out.write("\"id\":\"" + message.id() + "\",\"sentAt\":\"" + message.sentAt() + "\",\"contentType\":"
                 + Json.quote(message.contentType()));
         if (message.key() != null) {
@@ -91,11 +92,11 @@ public final class MessageJson {
             out.write(",\"headers\":{" + headers + "}");
         }
         byte[] payload = message.payload();
-        Form form = Form.of(message.contentType(), payload);
+        Form form = mode.form(message.contentType(), payload);
         out.write(form == Form.BYTES ? ",\"payloadBase64\":" : ",\"payload\":");
         switch (form) {
             case JSON -> {
-                byte[] sanitized = JsonSanitizer.sanitize(payload);
+                byte[] sanitized = mode.embeddable(payload);
                 Json.compact(sanitized, out::write);
                 if (sanitized != payload) { // also include the exact bytes, for clients that need the original
                     out.write(",\"payloadBase64\":");

@@ -20,8 +20,8 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Comment;
 import io.raftqueue.internal.http.json.Json;
-import io.raftqueue.internal.http.json.JsonSanitizer;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.http.server.Route;
@@ -84,7 +84,8 @@ public final class CommentRoutes {
     }
 
     private CompletableFuture<Response> receive(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "wait");
+        Duration timeout = TimeParameters.timeout(call, "wait", PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
         Duration wait = TimeParameters.waitTime(call);
         Unsupported.rejectIdempotencyKey(call);
         call.setTimeout(timeout.plus(wait));
@@ -101,14 +102,15 @@ public final class CommentRoutes {
                 .thenApply(taken -> Receiver.respond(
                         call,
                         taken,
-                        messages -> messages.isEmpty() ? EMPTY_QUEUE : data(messages.get(0), call.responseMemory())));
+                        messages ->
+                                messages.isEmpty() ? EMPTY_QUEUE : data(messages.get(0), mode, call.responseMemory())));
     }
 
-    private static Response data(EncodedMessage message, ResponseMemory memory) {
+    private static Response data(EncodedMessage message, PayloadMode mode, ResponseMemory memory) {
         var out = new ResponseBuffer(memory::take);
         out.write("{\"Data\":");
-        if (MessageJson.Form.of(message.contentType(), message.payload()) == MessageJson.Form.JSON) {
-            Json.compact(JsonSanitizer.sanitize(message.payload()), out::write);
+        if (mode.form(message.contentType(), message.payload()) == MessageJson.Form.JSON) {
+            Json.compact(mode.embeddable(message.payload()), out::write);
         } else {
             out.write("{\"contentType\":" + Json.quote(message.contentType()) + ",\"payloadBase64\":");
             MessageJson.base64(message.payload(), out);

@@ -25,6 +25,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.text.TimeLimits;
@@ -69,7 +70,8 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> lease(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease");
+        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease", PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
         Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
         return queues.<Deliveries<EncodedMessage>>receive(
                         call,
@@ -78,7 +80,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                                 lease.isZero() ? queue.leaseAsync(max, time) : queue.leaseAsync(max, time, lease),
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),
                         leased -> leased.all().isEmpty())
-                .thenApply(leased -> leaseResponse(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()));
+                .thenApply(leased -> leaseResponse(call, queues.queue(call, RELEASE_TIMEOUT), leased.all(), mode));
     }
 
     private static CompletableFuture<?> release(
@@ -118,7 +120,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
      * immediately.
      */
     private static Response leaseResponse(
-            Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
+            Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased, PayloadMode mode) {
         if (leased.isEmpty()) {
             return Response.empty(204);
         }
@@ -126,6 +128,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         return Receiver.respond(call, messages, () -> release(call, queue, leased), all -> {
             Response response = MessageJson.list(
                     all,
+                    mode,
                     index -> ",\"receipt\":\"" + leased.get(index).receipt() + "\",\"deliveryCount\":"
                             + leased.get(index).deliveryCount(),
                     call.responseMemory()::take);
@@ -298,9 +301,11 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     /** Returns the response for browsed messages. */
-    static Response browseResponse(List<MessageStatus<EncodedMessage>> messages, ResponseMemory memory) {
+    static Response browseResponse(
+            List<MessageStatus<EncodedMessage>> messages, PayloadMode mode, ResponseMemory memory) {
         return MessageJson.list(
                 messages.stream().map(item -> item.message().payload()).toList(),
+                mode,
                 index -> status(messages.get(index)),
                 memory::take);
     }

@@ -22,6 +22,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
@@ -139,9 +140,11 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Response> receive(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "max", "wait", PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
         return receive(
                         call,
-                        TimeParameters.timeout(call, "max", "wait"),
+                        timeout,
                         (queue, max, time) -> queue.pollAsync(max, time),
                         TakenMessages::putBack,
                         taken -> taken.messages().isEmpty())
@@ -150,7 +153,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                         taken,
                         messages -> messages.isEmpty()
                                 ? Response.empty(204)
-                                : MessageJson.list(messages, index -> "", call.responseMemory()::take)));
+                                : MessageJson.list(messages, mode, index -> "", call.responseMemory()::take)));
     }
 
     /** Receives up to {@code ?max=} messages, and waits up to {@code ?wait=} for the first. */
@@ -179,7 +182,8 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Response> browse(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "from", "limit", "state");
+        Duration timeout = TimeParameters.timeout(call, "from", "limit", "state", PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
         long from = call.uri().id("from");
         int limit = call.uri().number("limit", 1, MAX_MESSAGES, 10);
         Set<MessageState> states = DeliveryRoutes.states(call);
@@ -189,7 +193,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             if (messages.isEmpty() && node.queueStats(queue.name()) == null) {
                 throw noSuchQueue(queue.name());
             }
-            Response response = DeliveryRoutes.browseResponse(messages, call.responseMemory());
+            Response response = DeliveryRoutes.browseResponse(messages, mode, call.responseMemory());
             call.responseMemory().shrinkTo(response.length());
             return response;
         });
