@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ConnectedClient;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -50,6 +51,16 @@ public final class ConnectedQueueBuilder<T> {
     /** See {@link RaftQueueClientBuilder#token(Supplier)}. */
     public ConnectedQueueBuilder<T> token(Supplier<@Nullable String> token) {
         client.token(token);
+        return this;
+    }
+
+    /**
+     * See {@link RaftQueueClientBuilder#tokenFile}.
+     *
+     * @since 0.3.0
+     */
+    public ConnectedQueueBuilder<T> tokenFile(Path file) {
+        client.tokenFile(file);
         return this;
     }
 

@@ -3,8 +3,11 @@ package io.raftqueue;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.ConnectedClient;
 import io.raftqueue.internal.tls.ClientTrust;
+import io.raftqueue.internal.tls.TokenFile;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +61,17 @@ public final class RaftQueueClientBuilder {
     public RaftQueueClientBuilder token(Supplier<@Nullable String> token) {
         this.token = SetterChecks.once("token", this.token, token);
         return this;
+    }
+
+    /**
+     * Like {@link #token(String)}, with the token in a file, such as a mounted Kubernetes secret. A changed file takes
+     * effect within a second. While the file is missing, empty or malformed, the previous token stays in use.
+     *
+     * @throws IllegalStateException if the file has no token now, or a token is already set
+     * @since 0.3.0
+     */
+    public RaftQueueClientBuilder tokenFile(Path file) {
+        return token(TokenFile.watch(Objects.requireNonNull(file, "file")));
     }
 
     /** Sets the default timeout: how long a call waits for the cluster. Defaults to 10 s. */

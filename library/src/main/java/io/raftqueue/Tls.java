@@ -37,7 +37,8 @@ public final class Tls {
     }
 
     /**
-     * Makes a {@link RaftQueueClient} trust servers whose certificates are signed by the given CAs.
+     * Makes a {@link RaftQueueClient} trust servers whose certificates are signed by the given CAs. The file
+     * is reread for each new connection, so the CA can be rotated while the client runs.
      *
      * @param authorities a PEM file, such as the {@code ca.pem} that the launcher's {@code queue certs} writes
      */
@@ -49,7 +50,8 @@ public final class Tls {
      * Uses an application-provided {@code SSLContext}, with its key, certificates and trusted CAs.
      *
      * @param context called at startup, and then every ten seconds on a library thread to pick up new certificates. If
-     *     a later call throws or returns null, the previous context stays in use
+     *     a later call throws or returns null, the previous context stays in use. A client calls it when it connects,
+     *     at most every ten seconds
      */
     public static Tls of(Supplier<SSLContext> context) {
         return new Tls(null, Objects.requireNonNull(context, "context"), false);

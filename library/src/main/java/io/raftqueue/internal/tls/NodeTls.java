@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class NodeTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
     private static final long FILE_CHECK_SECONDS = 1;
-    private static final long CONTEXT_CHECK_SECONDS = 10;
+    static final long CONTEXT_CHECK_SECONDS = 10;
     private static final long WARNING_DAYS = 30;
 
     /** The ALPN protocols of the bulk data connection and of the control connection. */
@@ -57,13 +57,12 @@ public final class NodeTls implements AutoCloseable {
     private final ScheduledExecutorService reloader;
     private volatile Credentials current;
 
-    /** The file contents last loaded, and those seen at the last check. Confined to the reload thread. */
-    private @Nullable Map<Path, byte[]> loadedContents;
+    /** Null if the application supplies the context. Confined to the reload thread, like {@link #reloadErrors}. */
+    private final @Nullable ReloadableFiles<Credentials> files;
 
-    private @Nullable Map<Path, byte[]> lastContents;
-    private @Nullable String lastError;
+    private final ReloadErrors reloadErrors = new ReloadErrors(
+            error -> LOG.error("the new certificates are rejected, and the old ones stay in use: {}", error));
 
-    private int errorCount;
     /** The days left at the last warning. */
     private long warnedDaysLeft = Long.MAX_VALUE;
 
@@ -72,10 +71,12 @@ public final class NodeTls implements AutoCloseable {
         this.member = member;
         Path path = tls.path();
         if (path != null) {
-            loadedContents = new PemFiles(path).contents();
-            lastContents = loadedContents;
-            current = ofFiles(new PemFiles(path), loadedContents);
+            var pem = new PemFiles(path);
+            var reloadable = new ReloadableFiles<Credentials>(pem::contents, contents -> ofFiles(pem, contents));
+            files = reloadable;
+            current = reloadable.load();
         } else {
+            files = null;
             current = ofApplication(Objects.requireNonNull(tls.context()).get());
         }
         reloader = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -276,39 +277,16 @@ public final class NodeTls implements AutoCloseable {
         try {
             warnIfExpiring();
             closeUnauthorized(false);
-            Credentials next = tls.path() != null ? reloadFiles(new PemFiles(tls.path())) : reloadFromApplication();
+            Credentials next = files != null ? files.reloadIfSettled() : reloadFromApplication();
             if (next != null) {
                 current = next;
                 closeUnauthorized(true);
                 LOG.info("{}: reloaded, the certificate is valid for {} days", tls, daysLeft());
             }
-            lastError = null;
-            errorCount = 0;
+            reloadErrors.succeeded();
         } catch (RuntimeException | Error e) { // catch everything, or the scheduled task would be cancelled
-            // The first failure is not logged: the files may be being replaced right now.
-            String error = e instanceof IllegalStateException ? e.getMessage() : e.toString();
-            errorCount = Objects.equals(lastError, error) ? errorCount + 1 : 1;
-            lastError = error;
-            if (errorCount == 2) {
-                LOG.error("the new certificates are rejected, and the old ones stay in use: {}", lastError);
-            }
+            reloadErrors.failed(e);
         }
-    }
-
-    /**
-     * Returns the new credentials, or null. Files count only once they are unchanged between two checks, because they
-     * may still be being written.
-     */
-    private @Nullable Credentials reloadFiles(PemFiles files) {
-        Map<Path, byte[]> found = files.contents();
-        boolean settled = PemFiles.same(lastContents, found);
-        lastContents = found;
-        if (!settled || PemFiles.same(loadedContents, found)) {
-            return null;
-        }
-        Credentials next = ofFiles(files, found);
-        loadedContents = found;
-        return next;
     }
 
     private @Nullable Credentials reloadFromApplication() {
@@ -340,8 +318,8 @@ public final class NodeTls implements AutoCloseable {
         }
     }
 
-    private Credentials ofFiles(PemFiles files, Map<Path, byte[]> contents) {
-        Credentials credentials = files.read(contents, member);
+    private Credentials ofFiles(PemFiles pem, Map<Path, byte[]> contents) {
+        Credentials credentials = pem.read(contents, member);
         try {
             if (credentials.trust() != null) {
                 // This also warms up the handshake code. On a busy machine the first real handshake would time out.

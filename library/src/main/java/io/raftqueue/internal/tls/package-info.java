@@ -11,6 +11,8 @@
  *     {@code MemberName}: the cluster and id in a certificate.
  * <li>{@code Credentials}: one key with its certificates and the trusted authorities, read by {@code PemFiles} or taken
  *     from an application's SSL context.
+ * <li>{@code ClientTrust} and {@code TokenFile}: the CAs and the token of a client, which {@code Reloading} keeps current.
+ *     Like a node, they detect changes with {@code ReloadableFiles}.
  * <li>{@code Pem} and {@code Der}: the blocks of a PEM file, and keys in the older formats.
  * </ul>
  *
