@@ -5,7 +5,7 @@ package io.raftqueue;
  * {@link RaftQueue#subscribe}.
  */
 public interface Worker extends AutoCloseable {
-    /** Returns the number of messages, or batches, that are being processed. */
+    /** Returns the number of messages, or batches, that are being processed. Prefetched ones do not count. */
     int running();
 
     /**

@@ -7,25 +7,45 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Immutable options for a {@link Worker}.
+ * Immutable options for a {@link Worker}. Start with {@link #of(int)}.
+ *
+ * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
+ * constructors and accessors of earlier releases remain.
  *
  * @param concurrency the maximum number of messages, or batches, that are processed concurrently; 1 to 1,000
  * @param maxRun how long the worker keeps extending a message's lease while its handler runs and, before that, while it
- *     waits for a thread. After this time the message may be redelivered even though its handler is still running, and
- *     a message that got no thread is released
+ *     waits for a thread. After this time the message may be redelivered even though its handler is still running, though
+ *     not to another handler of this worker, and a warning shows the handler's stack. A message that got no thread is
+ *     released
  * @param drain the graceful shutdown timeout: how long {@link Worker#close()} waits for running handlers
- * @param executor runs the handlers, or null for the worker's own threads, which are virtual on Java 21 and later
+ * @param executor runs the handlers, each as a separate task, or null for the library's threads
  * @param onFailure called when a handler throws, on the handler's thread and before the message is nacked, or null. For
  *     a {@link BatchHandler} it is called for each failed message. Failures are also logged, with up to ten stack
  *     traces per minute. Exceptions from this callback are logged
+ * @param prefetch how many messages the worker leases beyond those that its handlers can start; see
+ *     {@link #prefetch(int)}
+ * @param virtualThreads whether handlers run on virtual threads; see {@link #virtualThreads(boolean)}
+ * @param interruptAtMaxRun whether a handler is interrupted at {@code maxRun}; see {@link #interruptAtMaxRun(boolean)}
  */
 public record WorkerOptions(
         int concurrency,
         Duration maxRun,
         Duration drain,
         @Nullable Executor executor,
-        @Nullable Consumer<HandlerFailure> onFailure) {
+        @Nullable Consumer<HandlerFailure> onFailure,
+        int prefetch,
+        boolean virtualThreads,
+        boolean interruptAtMaxRun) {
+
+    /**
+     * The default for {@link #prefetch(int)}: the worker chooses the number.
+     *
+     * @since 0.3.0
+     */
+    public static final int AUTO_PREFETCH = -1;
+
     private static final int MAX_CONCURRENCY = 1_000;
+    private static final int MAX_PREFETCH = 10_000;
 
     /**
      * @throws IllegalArgumentException if a value is out of range
@@ -39,6 +59,20 @@ public record WorkerOptions(
             throw new IllegalArgumentException("maxRun is " + TimeText.of(maxRun) + " and drain is "
                     + TimeText.of(drain) + ": maxRun must be positive, and drain must not be negative");
         }
+        if (prefetch < AUTO_PREFETCH || prefetch > MAX_PREFETCH) {
+            throw new IllegalArgumentException(
+                    "prefetch is " + prefetch + ": it must be 0 to " + MAX_PREFETCH + ", or AUTO_PREFETCH");
+        }
+    }
+
+    /** Creates options with automatic prefetch and platform threads that are not interrupted at {@code maxRun}. */
+    public WorkerOptions(
+            int concurrency,
+            Duration maxRun,
+            Duration drain,
+            @Nullable Executor executor,
+            @Nullable Consumer<HandlerFailure> onFailure) {
+        this(concurrency, maxRun, drain, executor, onFailure, AUTO_PREFETCH, false, false);
     }
 
     /** Creates options without a failure callback. */
@@ -47,8 +81,8 @@ public record WorkerOptions(
     }
 
     /**
-     * Returns options with the defaults: a {@code maxRun} of 1 h, a {@code drain} of 20 s, and the worker's own
-     * threads.
+     * Returns options with the defaults: a {@code maxRun} of 1 h, a {@code drain} of 20 s, automatic prefetch, and
+     * the library's platform threads.
      */
     public static WorkerOptions of(int concurrency) {
         return new WorkerOptions(concurrency, Duration.ofHours(1), Duration.ofSeconds(20), null, null);
@@ -56,21 +90,66 @@ public record WorkerOptions(
 
     /** Returns a copy with the given {@code maxRun}. */
     public WorkerOptions maxRun(Duration time) {
-        return new WorkerOptions(concurrency, time, drain, executor, onFailure);
+        return new WorkerOptions(
+                concurrency, time, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
     }
 
     /** Returns a copy with the given {@code drain} timeout. */
     public WorkerOptions drain(Duration time) {
-        return new WorkerOptions(concurrency, maxRun, time, executor, onFailure);
+        return new WorkerOptions(
+                concurrency, maxRun, time, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
     }
 
     /** Returns a copy with the given executor. */
     public WorkerOptions executor(Executor other) {
-        return new WorkerOptions(concurrency, maxRun, drain, other, onFailure);
+        return new WorkerOptions(
+                concurrency, maxRun, drain, other, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
     }
 
     /** Returns a copy with a callback for handler exceptions, for example to count or report them. */
     public WorkerOptions onFailure(Consumer<HandlerFailure> listener) {
-        return new WorkerOptions(concurrency, maxRun, drain, executor, listener);
+        return new WorkerOptions(
+                concurrency, maxRun, drain, executor, listener, prefetch, virtualThreads, interruptAtMaxRun);
+    }
+
+    /**
+     * Returns a copy that leases a fixed number of messages beyond those that its handlers can start. With 0 it leases
+     * only for free handlers.
+     *
+     * <p>By default the worker measures handling and round-trip times, and prefetches what its handlers will start
+     * within about two round trips, up to 2,000 messages. It prefetches nothing for slow handlers, with a concurrency of
+     * 1, with a {@link QueueSettings#maxDeliveries()} of 1 to 3, or while redeliveries arrive, and it releases messages
+     * that are not started soon.
+     *
+     * <p>A fixed number has none of these safeguards, apart from the limit on memory. A prefetched message is leased:
+     * other workers cannot receive it, it overtakes a message that failed, and a crash counts as a failed delivery.
+     *
+     * @param messages 0 to 10,000, or {@link #AUTO_PREFETCH}
+     * @since 0.3.0
+     */
+    public WorkerOptions prefetch(int messages) {
+        return new WorkerOptions(
+                concurrency, maxRun, drain, executor, onFailure, messages, virtualThreads, interruptAtMaxRun);
+    }
+
+    /**
+     * Returns a copy that runs handlers on virtual threads, on Java 21 and later. They suit many handlers that mostly
+     * wait. They are not time-sliced, so handlers that compute delay all other virtual threads of the JVM. By default,
+     * virtual threads are used only while a node already runs 1,000 handlers. Has no effect with an {@link #executor()}.
+     *
+     * @since 0.3.0
+     */
+    public WorkerOptions virtualThreads(boolean enabled) {
+        return new WorkerOptions(concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun);
+    }
+
+    /**
+     * Returns a copy that interrupts a handler that reaches {@link #maxRun()}. Its message then fails as if by
+     * {@link Delivery#nack()}, unless the handler settles it. By default the handler continues.
+     *
+     * @since 0.3.0
+     */
+    public WorkerOptions interruptAtMaxRun(boolean enabled) {
+        return new WorkerOptions(concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled);
     }
 }

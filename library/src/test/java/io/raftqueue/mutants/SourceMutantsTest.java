@@ -87,19 +87,16 @@ class SourceMutantsTest {
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_ARE_NOT_EXTENDED(
                 "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
-                change("node/worker/HandlerLeases", ".forEach(due::add);", ".count();")),
+                change("node/worker/WorkerMachine", "held.addAll(runOf(task).messages);", "held.size();")),
         STARTING_NODE_REJECTS_VALID_RECEIPTS(
                 "node.LeasesTest#restartedMemberAcceptsExistingReceipts",
                 change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
         UNLIMITED_MAX_RUN_OVERFLOWS(
                 "node.WorkerTest#aHandlerMayTakeForever",
-                change(
-                        "node/worker/HandlerRun",
-                        "Calls.nanos(worker.options.maxRun())",
-                        "worker.options.maxRun().toNanos()")),
+                change("node/worker/WorkerMachine", "Calls.nanos(options.maxRun())", "options.maxRun().toNanos()")),
         POISON_MESSAGE_DEAD_LETTERS_ITS_BATCH(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
-                change("node/worker/PendingMessages", "message.isLastAttempt(settings)", "settings.paused()")),
+                change("node/worker/RunBuffer", "message.isLastAttempt(maxDeliveries)", "message.isLastAttempt(0)")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(

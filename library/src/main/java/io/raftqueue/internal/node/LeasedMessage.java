@@ -73,6 +73,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     @Override
+    public long leaseDeadline() {
+        return leaseDeadline;
+    }
+
+    @Override
     public boolean isSettled() {
         return settled;
     }

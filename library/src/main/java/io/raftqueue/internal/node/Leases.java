@@ -22,8 +22,10 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.Causes;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -36,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -83,8 +84,19 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
-    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor completionExecutor) {
-        return queue.leaseFor(max, waitNanos, completionExecutor);
+    public int maxDeliveries() {
+        ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
+        return stats == null ? -1 : (int) stats.settings().get(Setting.MAX_DELIVERIES);
+    }
+
+    @Override
+    public boolean hasPendingCallsOnThisThread() {
+        return node.backend.hasPendingCallsOnThisThread();
+    }
+
+    @Override
+    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos) {
+        return queue.leaseFor(max, waitNanos);
     }
 
     @Override
@@ -203,7 +215,7 @@ final class Leases<T> implements WorkSource<T> {
     void logIfDeadLettered(LeasedMessage<T> message, Settlement settlement) {
         boolean rejected = settlement.kind() == Settlement.Kind.REJECT;
         int count = message.deliveryCount();
-        if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(settings()))) {
+        if (rejected || (settlement.kind() == Settlement.Kind.NACK && message.isLastAttempt(maxDeliveries()))) {
             deadLetters.add(
                     "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
                             + (rejected ? "it was rejected" : "it reached the delivery limit of " + count)
@@ -213,27 +225,29 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
-    public void extend(List<LeasedDelivery<T>> deliveries, long leaseNanos) {
+    public CompletableFuture<Void> extend(List<LeasedDelivery<T>> deliveries, long leaseNanos) {
+        List<CompletableFuture<?>> commands = new ArrayList<>();
         downcast(deliveries).stream()
                 .collect(Collectors.groupingBy(item -> item.fetched.queueUid()))
                 .forEach((queueUid, group) -> {
                     for (int from = 0; from < group.size(); from += DeliveryCommand.MAX_DELIVERIES) {
                         int to = Math.min(group.size(), from + DeliveryCommand.MAX_DELIVERIES);
-                        extend(queueUid, group.subList(from, to), leaseNanos);
+                        commands.add(extend(queueUid, group.subList(from, to), leaseNanos));
                     }
                 });
+        return CompletableFuture.allOf(commands.toArray(CompletableFuture<?>[]::new));
     }
 
-    private void extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
+    private CompletableFuture<?> extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
         long submittedAt = System.nanoTime();
         Settlement settlement = Settlement.extend(Duration.ofNanos(leaseNanos));
-        Calls.whenDone(
-                settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement),
-                (stale, failure) -> {
-                    if (failure != null || stale == null) {
+        return settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement)
+                .whenComplete((positions, failure) -> {
+                    if (failure != null) {
                         LOG.debug("leases of queue {} were not extended", queue.name(), failure);
                         return;
                     }
+                    Set<Integer> stale = new HashSet<>(positions);
                     for (int i = 0; i < leased.size(); i++) {
                         LeasedMessage<T> item = leased.get(i);
                         if (!stale.contains(i)) {

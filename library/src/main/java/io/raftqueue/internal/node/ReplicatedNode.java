@@ -56,7 +56,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -126,8 +125,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 System::nanoTime,
                 options.maxMessageBytes(),
                 new FetchedBytes(maxFetchedBytes, fetchedHeap));
-        Executor readers = threads.readers();
-        this.workers = new Workers(backend.id(), threads.timer, readers, threads, this::close);
+        this.workers = new Workers(backend.id(), threads.timer, threads, this::close);
         started.complete(consumers);
     }
 

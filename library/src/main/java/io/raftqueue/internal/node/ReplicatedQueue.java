@@ -268,6 +268,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     CompletableFuture<Result> submit(Command command, UnaryOperator<Command> position) {
+        node.workers.onCommand();
         Command numbered = position.apply(command);
         CompletableFuture<Result> response = node.backend.submit(numbered, deadline());
         return numbered == command ? response : response.thenApply(this::checkNumberedResult);
@@ -448,8 +449,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return fetchAsync(mode, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
-    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, Executor completionExecutor) {
-        return fetchAsync(workerMode, max, waitNanos, completionExecutor, leases::deliveries);
+    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos) {
+        return fetchAsync(workerMode, max, waitNanos, Runnable::run, leases::deliveries);
     }
 
     @Override

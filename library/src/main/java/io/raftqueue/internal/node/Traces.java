@@ -44,7 +44,7 @@ final class Traces {
         Map<String, String> current = new LinkedHashMap<>();
         try {
             hooks.current().accept(current);
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             logFailure("a message is sent without its trace", e);
             return;
         }
@@ -79,7 +79,7 @@ final class Traces {
             return headers.keySet().stream().anyMatch(MessageBody::isTraceHeader)
                     ? hooks.open().apply(headers)
                     : null;
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             logFailure("a handler runs outside the trace of its message", e);
             return null;
         }
@@ -90,7 +90,7 @@ final class Traces {
             if (scope != null) {
                 scope.close();
             }
-        } catch (Exception | Error e) {
+        } catch (Throwable e) {
             logFailure("the trace of a message was not closed after its handler", e);
         }
     }

@@ -29,7 +29,7 @@ public final class Causes {
     public static String textOf(Object source, Supplier<@Nullable String> text) {
         try {
             return String.valueOf(text.get());
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) { // other JVM languages throw checked exceptions without declaring them
             return source.getClass().getName();
         }
     }

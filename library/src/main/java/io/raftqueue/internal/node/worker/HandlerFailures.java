@@ -36,7 +36,6 @@ final class HandlerFailures {
 
     HandlerFailures(WorkSource<?> queue, @Nullable Consumer<HandlerFailure> listener) {
         this.queue = queue;
-
         this.listener = listener;
     }
 
@@ -50,17 +49,27 @@ final class HandlerFailures {
         List<? extends LeasedDelivery<?>> failed = unsettled.isEmpty() ? handled.subList(0, 1) : unsettled;
         String others = failed.size() == 1 ? "" : " (and " + (failed.size() - 1) + " more of its batch)";
         for (LeasedDelivery<?> delivery : failed) {
-            boolean dead = !delivery.isSettled() && delivery.isLastAttempt(settings);
-            try {
-                if (delivery == failed.get(0)) {
-                    log(delivery + others + " failed: " + describeOutcome(delivery, settings, dead), dead, cause);
-                }
-                if (listener != null) {
-                    listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead));
-                }
-            } catch (RuntimeException | Error e) { // user exceptions and listeners may fail in any way
-                LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
+            boolean dead = !delivery.isSettled() && delivery.isLastAttempt(settings.maxDeliveries());
+            if (delivery == failed.get(0)) {
+                guarded(
+                        delivery,
+                        () -> log(
+                                delivery + others + " failed: " + describeOutcome(delivery, settings, dead),
+                                dead,
+                                cause));
             }
+            if (listener != null) {
+                guarded(delivery, () -> listener.accept(new HandlerFailure(queue.name(), delivery, cause, dead)));
+            }
+        }
+    }
+
+    /** Listeners and the methods of users' exceptions may throw anything, including checked exceptions. */
+    private static void guarded(LeasedDelivery<?> delivery, Runnable report) {
+        try {
+            report.run();
+        } catch (Throwable e) {
+            LOG.warn("a failure of {} could not be reported: {}", delivery, Causes.textOf(e, e::toString));
         }
     }
 

@@ -1,92 +1,105 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.internal.lifecycle.DaemonThreads;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs handlers on the user's executor, or else on the worker's own threads, which are virtual if the JVM supports
- * them.
+ * The threads that run handlers, shared by the workers of a node so that idle workers need none. They are platform
+ * threads, because virtual threads are not time-sliced: a few handlers that compute would starve all others.
  */
 final class HandlerThreads implements AutoCloseable {
-    private final Executor executor;
-    private final @Nullable ExecutorService ownedExecutor;
+    /** Further handlers run on virtual threads, if the JVM has them. */
+    private static final int MAX_PLATFORM_THREADS = 1_000;
 
-    /**
-     * @param concurrency the maximum number of concurrent handlers
-     */
-    HandlerThreads(String name, int concurrency, @Nullable Executor userExecutor) {
-        if (userExecutor == null) {
-            ExecutorService threads = newExecutor(name, concurrency);
-            this.ownedExecutor = threads;
-            this.executor = threads;
-        } else {
-            this.ownedExecutor = null;
-            this.executor = userExecutor;
-        }
-    }
+    /** This many idle threads wait for the next message. Others outlast only the gap between two responses. */
+    private static final int SPARE_THREADS = 8;
 
-    private static ExecutorService newExecutor(String name, int concurrency) {
-        String prefix = "raftqueue-" + name + "-handler-";
-        try { // Java 21 and later
-            Class<?> builder = Class.forName("java.lang.Thread$Builder");
-            Object named = builder.getMethod("name", String.class, long.class)
-                    .invoke(Thread.class.getMethod("ofVirtual").invoke(null), prefix, 1L);
-            return (ExecutorService) Executors.class
-                    .getMethod("newThreadPerTaskExecutor", ThreadFactory.class)
-                    .invoke(null, builder.getMethod("factory").invoke(named));
-        } catch (ReflectiveOperationException | ClassCastException e) {
-            AtomicInteger count = new AtomicInteger();
-            // With a task queue, the thread that finishes a handler starts the next one, which avoids a wakeup.
-            var threads = new ThreadPoolExecutor(
-                    concurrency,
-                    concurrency,
-                    2,
-                    TimeUnit.SECONDS,
-                    new LinkedBlockingQueue<>(),
-                    task -> DaemonThreads.named(prefix + count.incrementAndGet())
-                            .newThread(task));
-            threads.allowCoreThreadTimeOut(true);
-            return threads;
-        }
-    }
+    private static final long SPARE_KEEP_ALIVE_MILLIS = 2_000;
+    private static final long SURPLUS_KEEP_ALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /**
-     * @param onRejected called if the task will not run, for example because no thread can be created
-     */
-    void execute(Runnable task, Consumer<Throwable> onRejected) {
-        try {
-            executor.execute(task);
-        } catch (RuntimeException | Error e) {
-            onRejected.accept(e);
-        }
-    }
+    private static final @Nullable ThreadFactory VIRTUAL_THREADS = virtualThreadFactory();
 
-    /** Changes the concurrency limit. Running handlers are not affected. */
-    void resize(int concurrency) {
-        if (ownedExecutor instanceof ThreadPoolExecutor pool) { // virtual threads have no limit
-            if (concurrency < pool.getCorePoolSize()) {
-                pool.setCorePoolSize(concurrency);
-                pool.setMaximumPoolSize(concurrency);
-            } else {
-                pool.setMaximumPoolSize(concurrency);
-                pool.setCorePoolSize(concurrency);
+    /** The application's context class loader, so that handlers load classes as on the application's own threads. */
+    private final @Nullable ClassLoader contextClassLoader =
+            Thread.currentThread().getContextClassLoader();
+
+    private final ThreadPoolExecutor pool = new ThreadPoolExecutor(
+            0,
+            VIRTUAL_THREADS == null ? Integer.MAX_VALUE : MAX_PLATFORM_THREADS,
+            SPARE_KEEP_ALIVE_MILLIS,
+            TimeUnit.MILLISECONDS,
+            new Handoff(),
+            DaemonThreads.named("raftqueue-handler"));
+
+    /** Hands a task to an idle thread, and shortens the keep-alive time when many are idle. */
+    private static final class Handoff extends SynchronousQueue<Runnable> {
+        private static final long serialVersionUID = 1L;
+
+        private final AtomicInteger idle = new AtomicInteger();
+
+        @Override
+        public @Nullable Runnable poll(long timeout, TimeUnit unit) throws InterruptedException {
+            try {
+                return idle.incrementAndGet() <= SPARE_THREADS
+                        ? super.poll(timeout, unit)
+                        : super.poll(SURPLUS_KEEP_ALIVE_NANOS, TimeUnit.NANOSECONDS);
+            } finally {
+                idle.decrementAndGet();
             }
         }
     }
 
+    private static @Nullable ThreadFactory virtualThreadFactory() {
+        try {
+            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+            return (ThreadFactory) Class.forName("java.lang.Thread$Builder")
+                    .getMethod("factory")
+                    .invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            return null; // before Java 21
+        }
+    }
+
+    /**
+     * Runs the task on another thread without queueing it.
+     *
+     * @param prefix the name of the thread, to which its id is appended
+     * @param virtual whether to prefer a virtual thread
+     */
+    void execute(String prefix, boolean virtual, Runnable task) {
+        Runnable named = () -> {
+            Thread thread = Thread.currentThread();
+            if (!thread.getName().startsWith(prefix)) {
+                thread.setName(prefix + thread.getId());
+            }
+            thread.setContextClassLoader(contextClassLoader);
+            task.run();
+        };
+        if (VIRTUAL_THREADS == null) {
+            pool.execute(named);
+        } else if (virtual || !tryExecute(named)) {
+            VIRTUAL_THREADS.newThread(named).start();
+        }
+    }
+
+    private boolean tryExecute(Runnable task) {
+        try {
+            pool.execute(task);
+            return true;
+        } catch (RejectedExecutionException e) {
+            return false;
+        }
+    }
+
+    /** Ends the idle threads. Running handlers are not affected. */
     @Override
     public void close() {
-        if (ownedExecutor != null) {
-            ownedExecutor.shutdown();
-        }
+        pool.shutdown();
     }
 }

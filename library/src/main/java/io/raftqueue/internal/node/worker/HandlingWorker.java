@@ -1,313 +1,571 @@
 package io.raftqueue.internal.node.worker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.ClosedException;
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
 import io.raftqueue.NodeFailedException;
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
+import io.raftqueue.internal.node.worker.Settlements.Command;
+import io.raftqueue.internal.node.worker.WorkerMachine.Outcome;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leases messages for free handler slots, and settles each message when its handler returns. Each invocation is tracked
- * as a {@link HandlerRun}. Leasing the next messages overlaps with settling the previous ones, so that a handler does
- * not wait for two commits per message. A worker therefore holds at most twice as many messages as it can process
- * concurrently.
+ * Connects a {@link WorkerMachine} to a queue, a clock and threads. It reports each event under its lock, and performs
+ * the effects outside the lock on the same thread. That may be a thread of the backend, so no effect blocks or runs user
+ * code.
  *
  * @param <T> the payload type
  */
 final class HandlingWorker<T> implements Worker {
     private static final Logger LOG = LoggerFactory.getLogger(HandlingWorker.class);
 
-    final WorkSource<T> queue;
-    final WorkerOptions options;
+    private final WorkSource<T> queue;
+    private final WorkerOptions options;
     private final Work<T> work;
-    private final HandlerThreads threads;
     private final Workers workers;
-    private final Intake<T> intake;
-    private final Settler<T> settler;
-    private final HandlerLeases<T> leases;
+    private final String threadPrefix;
     private final HandlerFailures failures;
-
-    @GuardedBy("this")
-    private final Drainer<T> drainer;
-
-    private final LimitedWarnings rejectionWarnings = new LimitedWarnings(1, LOG::warn);
-
-    @GuardedBy("this")
-    private final Set<HandlerRun<T>> runs = new LinkedHashSet<>();
+    private final LimitedWarnings threadWarnings = new LimitedWarnings(1, LOG::warn);
+    private final LimitedWarnings refusalWarnings = new LimitedWarnings(1, LOG::warn);
 
     /** Completes when the worker is closed and its handlers have finished, or when the node fails. */
-    private final CompletableFuture<@Nullable Void> terminated = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
-    /** The number of runs that were handled and are being settled. */
-    @GuardedBy("this")
-    private int handled;
+    /** Not this object's monitor, which the application can hold. */
+    private final Object lock = new Object();
 
-    @GuardedBy("this")
-    private boolean closed;
+    @GuardedBy("lock")
+    private final WorkerMachine<LeasedDelivery<T>> machine;
+
+    @GuardedBy("lock")
+    private final Map<Task<LeasedDelivery<T>>, HandlerContext> contexts = new HashMap<>();
+
+    @GuardedBy("lock")
+    private final Map<LeaseRequest, CompletableFuture<?>> responses = new HashMap<>();
+
+    /** When closing began. */
+    @GuardedBy("lock")
+    private long stoppedAt;
 
     HandlingWorker(WorkSource<T> queue, Workers workers, WorkerOptions options, Work<T> work) {
         this.queue = queue;
         this.options = options;
         this.work = work;
-        this.threads =
-                new HandlerThreads(workers.nodeId + "-" + queue.name(), options.concurrency(), options.executor());
         this.workers = workers;
-        // A user's executor may run the handler on the calling thread.
-        Executor dispatchExecutor = options.executor() == null ? workers.readers : workers.callbacks;
-        this.intake = new Intake<>(this, queue, workers.timer, dispatchExecutor, threads, work);
-        this.settler = new Settler<>(this, workers.timer);
-        this.leases = new HandlerLeases<>(this, runs, workers.timer);
+        this.threadPrefix = "raftqueue-" + workers.nodeId + "-" + queue.name() + "-handler-";
         this.failures = new HandlerFailures(queue, options.onFailure());
-        this.drainer = new Drainer<>(this, runs, options.drain());
+        this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos());
     }
 
-    /** Requests messages if there are free slots. */
-    void requestMessages() {
-        intake.requestMessages();
+    // Events
+
+    @FunctionalInterface
+    private interface Event<T, R> {
+        R apply(WorkerMachine<LeasedDelivery<T>> machine, long now);
     }
 
-    /** Returns how many more handlers may start under the given concurrency limit. */
-    synchronized int freeSlots(int limit) {
-        return Math.min(limit - running(), 2 * limit - runs.size());
+    @FunctionalInterface
+    private interface VoidEvent<T> {
+        void apply(WorkerMachine<LeasedDelivery<T>> machine, long now);
     }
 
-    synchronized void addRuns(List<HandlerRun<T>> newRuns) {
-        runs.addAll(newRuns);
-        leases.scheduleCheck();
+    /** Reports an event, performs its effects, and returns its result. */
+    private <R> R ask(Event<T, R> event) {
+        R result;
+        List<Effect<LeasedDelivery<T>>> effects;
+        synchronized (lock) {
+            result = event.apply(machine, System.nanoTime());
+            effects = machine.takeEffects();
+            if (machine.isClosed()) {
+                lock.notifyAll();
+            }
+        }
+        for (int i = 0; i < effects.size(); i++) {
+            try {
+                perform(effects.get(i));
+            } catch (RuntimeException | Error e) { // such as a lack of memory; the other effects must still happen
+                LOG.error("an action of the worker of queue {} failed", queue.name(), e);
+            }
+        }
+        return result;
     }
 
-    void nodeFailed(NodeFailedException failure) {
-        terminated.completeExceptionally(failure);
+    private void report(VoidEvent<T> event) {
+        boolean unused = ask((machine, now) -> {
+            event.apply(machine, now);
+            return true;
+        });
     }
 
-    /** Runs the handler on this thread, and settles its messages. */
-    void run(HandlerRun<T> run) {
-        if (!startRun(run)) {
+    // Effects
+
+    private void perform(Effect<LeasedDelivery<T>> effect) {
+        if (effect instanceof Effect.Start<LeasedDelivery<T>> start) {
+            requestThread(start.task());
+        } else if (effect instanceof Effect.Settle<LeasedDelivery<T>> settle) {
+            Command<LeasedDelivery<T>> command = settle.command();
+            watch(command, Calls.start(() -> queue.settle(command.messages, command.settlement)));
+        } else if (effect instanceof Effect.Lease<LeasedDelivery<T>> lease) {
+            lease(lease.request());
+        } else if (effect instanceof Effect.Cancel<LeasedDelivery<T>> cancel) {
+            cancel(cancel.request());
+        } else if (effect instanceof Effect.Extend<LeasedDelivery<T>> extend) {
+            long submittedAt = System.nanoTime();
+            Calls.whenDone(
+                    Calls.start(() -> queue.extend(extend.messages(), extend.nanos())),
+                    (done, failure) -> report((machine, now) -> machine.extended(failure == null, submittedAt, now)));
+        } else if (effect instanceof Effect.Wake<LeasedDelivery<T>> wake) {
+            var unused =
+                    workers.timer.schedule(() -> report(WorkerMachine::tick), wake.delayNanos(), TimeUnit.NANOSECONDS);
+        } else if (effect instanceof Effect.Overdue<LeasedDelivery<T>> overdue) {
+            onOverdue(overdue.task(), overdue.run());
+        } else if (effect instanceof Effect.Abandon<LeasedDelivery<T>> abandon) {
+            LOG.warn(
+                    "{} is still being handled after {}: its handler is interrupted",
+                    Run.describe(abandon.run().messages),
+                    TimeText.of(options.drain()));
+            interrupt(abandon.task(), abandon.run());
+        } else if (effect instanceof Effect.Starved) {
+            warnNoThread("no thread became available within " + TimeText.of(options.maxRun()));
+        } else if (effect instanceof Effect.Drained) {
+            drained.complete(null);
+        } else if (effect instanceof Effect.Terminated) {
+            workers.remove(this);
+        } else {
+            throw new IllegalArgumentException("unknown effect " + effect);
+        }
+    }
+
+    private void lease(LeaseRequest request) {
+        CompletableFuture<Deliveries<T>> response = Calls.start(() -> queue.lease(request.max, request.waitNanos));
+        boolean cancelled;
+        synchronized (lock) {
+            responses.put(request, response);
+            cancelled = request.state == LeaseRequest.State.CANCELLED; // by a thread that found no response yet
+        }
+        Calls.whenDone(response, (deliveries, failure) -> {
+            synchronized (lock) {
+                responses.remove(request);
+            }
+            if (failure == null) {
+                onLeased(request, deliveries);
+            } else {
+                onLeaseFailed(request, Causes.unwrap(failure));
+            }
+        });
+        if (cancelled) {
+            cancel(request);
+        }
+    }
+
+    private void cancel(LeaseRequest request) {
+        CompletableFuture<?> response;
+        synchronized (lock) {
+            response = responses.get(request);
+        }
+        if (response != null) {
+            response.cancel(false); // returns its messages, unless they have just arrived
+        }
+    }
+
+    private void onLeased(LeaseRequest request, Deliveries<T> deliveries) {
+        List<LeasedDelivery<T>> messages = new ArrayList<>();
+        for (Delivery<T> delivery : deliveries) {
+            messages.add((LeasedDelivery<T>) delivery);
+        }
+        int maxDeliveries = queue.maxDeliveries();
+        long maxBytes = workers.prefetchBytesPerWorker();
+        report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, now));
+    }
+
+    private void onLeaseFailed(LeaseRequest request, Throwable cause) {
+        report((machine, now) -> machine.leaseFailed(request, classify(cause), now));
+        if (cause instanceof NodeFailedException) {
+            drained.completeExceptionally(cause);
+        } else if (cause instanceof NotAllowedException) {
+            refusalWarnings.add(
+                    "the worker of queue " + queue.name() + " cannot receive messages, and will retry: "
+                            + cause.getMessage(),
+                    System.nanoTime());
+        } else if (!(cause instanceof CancellationException)) {
+            LOG.debug("the worker of queue {} received no messages", queue.name(), cause);
+        }
+    }
+
+    /** Reports the outcome of an attempt to settle messages. */
+    private void watch(Command<LeasedDelivery<T>> command, CompletableFuture<List<LeasedDelivery<T>>> attempt) {
+        Calls.whenDone(attempt, (stale, failure) -> {
+            if (failure == null) {
+                try {
+                    stale.stream().filter(command.messages::contains).forEach(each -> logStale(each, command));
+                } finally {
+                    report((machine, now) -> machine.settled(command, now));
+                }
+                return;
+            }
+            Throwable cause = Causes.unwrap(failure);
+            boolean retried = ask((machine, now) -> machine.settleFailed(command, classify(cause), now));
+            if (!retried) {
+                LOG.warn(
+                        "{} could not be settled: it will be redelivered when its lease expires",
+                        Run.describe(command.messages),
+                        cause);
+            }
+        });
+    }
+
+    private void logStale(LeasedDelivery<T> message, Command<LeasedDelivery<T>> command) {
+        if (command.settlement.kind() == Settlement.Kind.ACK) {
+            String reason = queue.stale(message.id()).getMessage();
+            LOG.warn("{} was handled, and may be handled again: {}", message, reason);
+        } else {
+            LOG.debug("{} was already settled or redelivered", message);
+        }
+    }
+
+    private static Failure classify(Throwable cause) {
+        if (cause instanceof ClosedException || cause instanceof NodeFailedException) {
+            return Failure.FATAL;
+        } else if (cause instanceof NotAllowedException) {
+            return Failure.NOT_ALLOWED;
+        }
+        boolean retryable = cause instanceof RaftQueueException e
+                ? e.retry() != RaftQueueException.Retry.USELESS
+                : cause instanceof VirtualMachineError; // such as a transient OutOfMemoryError
+        return retryable ? Failure.TRANSIENT : Failure.PERMANENT;
+    }
+
+    private void onOverdue(Task<LeasedDelivery<T>> task, Run<LeasedDelivery<T>> run) {
+        HandlerContext context;
+        synchronized (lock) {
+            context = task.run == run ? contexts.get(task) : null;
+        }
+        if (context == null) {
             return;
         }
-        if (run.submitter == Thread.currentThread()) {
-            // The user's executor runs it inline, which must not block other runs.
-            intake.dispatchAsync();
+        var stack = new TimeoutException("the stack of thread " + context.thread.getName());
+        stack.setStackTrace(context.thread.getStackTrace());
+        LOG.warn(
+                "{} is still being handled after {} (maxRun): {}",
+                Run.describe(run.messages),
+                TimeText.of(options.maxRun()),
+                options.interruptAtMaxRun()
+                        ? "its handler is interrupted"
+                        : "its lease is no longer extended, so another worker may receive it",
+                stack);
+        if (options.interruptAtMaxRun()) {
+            interrupt(task, run);
         }
-        Settlement outcome = handle(run);
-        boolean abandoned = onHandlerReturned(run);
-        settler.settle(run, outcome, abandoned);
-        intake.onSlotFreed();
     }
 
-    /** Returns false if the run was released by a close or pause, or if all its deliveries are stale. */
-    private boolean startRun(HandlerRun<T> run) {
-        synchronized (this) {
-            if (run.isFinished()) {
-                return false;
-            }
-            if (run.start()) {
-                workers.handlers.put(Thread.currentThread(), this);
-                return true;
+    /** Interrupts the handler under the lock, so that the interrupt cannot hit the next one on the same thread. */
+    private void interrupt(Task<LeasedDelivery<T>> task, Run<LeasedDelivery<T>> run) {
+        synchronized (lock) {
+            HandlerContext context = contexts.get(task);
+            if (context != null && task.run == run) {
+                context.timedOut = run.state == Run.State.OVERDUE;
+                context.thread.interrupt();
             }
         }
-        finishRun(run);
-        return false;
     }
 
-    private Settlement handle(HandlerRun<T> run) {
-        List<LeasedDelivery<T>> messages = run.messages();
-        boolean before = Thread.currentThread().isInterrupted();
+    // Handler threads
+
+    private void requestThread(Task<LeasedDelivery<T>> task) {
+        Executor executor = options.executor();
         try {
-            work.handler().handle(queue.asBatch(messages));
-            boolean interrupted = Thread.currentThread().isInterrupted() && !before;
-            if (interrupted && messages.stream().anyMatch(each -> !each.isSettled())) {
-                // The standard idiom restores the interrupt flag and returns.
-                throw new InterruptedException("the handler was interrupted");
+            if (executor == null) {
+                workers.threads.execute(threadPrefix, options.virtualThreads(), () -> runTask(task, true));
+            } else {
+                workers.callbacks.execute(() -> submit(executor, task));
             }
-            return Settlement.ack();
-        } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
-            if (!run.isAbandoned()) { // otherwise close() has already logged it
-                failures.report(messages, e);
-            }
-            return Settlement.nack(Causes.textOf(e, e::toString));
+        } catch (RuntimeException | Error e) { // such as a failure to create a thread
+            onRejected(task, e);
         }
     }
 
-    /** Records that the handler has returned. Returns true if {@link #close()} had abandoned it. */
-    private synchronized boolean onHandlerReturned(HandlerRun<T> run) {
-        run.onHandlerReturned();
-        workers.handlers.remove(Thread.currentThread());
-        handled++;
-        if (run.isAbandoned()) {
-            boolean interrupted = Thread.interrupted(); // do not leak the interrupt to the executor
-            LOG.debug("{} ended, interrupted: {}", run, interrupted);
-        } else if (run.submitter == Thread.currentThread()) {
-            // The user's executor ran it inline on a library thread, which goes on to dispatch other messages.
-            boolean unused = Thread.interrupted();
+    /** Submits a task to the user's executor, which may block, throw anything, or run the task on this thread. */
+    private void submit(Executor executor, Task<LeasedDelivery<T>> task) {
+        Thread submitter = Thread.currentThread();
+        try {
+            executor.execute(() -> runTask(task, Thread.currentThread() == submitter));
+            report((machine, now) -> machine.taskAccepted(task, now));
+        } catch (Throwable e) {
+            onRejected(task, e);
+        } finally {
+            boolean unused = Thread.interrupted(); // this thread goes on to run other callbacks
         }
-        return run.isAbandoned();
     }
 
-    /** Releases the messages of a run that got no thread, because another worker may have one. */
-    void onRejected(HandlerRun<T> run, Object reason) {
-        synchronized (this) {
-            if (!run.isQueued()) {
-                return; // already released by a close, or just started
-            }
-            release(run);
+    private void onRejected(Task<LeasedDelivery<T>> task, Throwable cause) {
+        boolean released = ask((machine, now) -> machine.taskRejected(task, now));
+        if (released) {
+            warnNoThread(Causes.textOf(cause, cause::toString));
         }
-        rejectionWarnings.add(
+    }
+
+    private void warnNoThread(String reason) {
+        threadWarnings.add(
                 "no thread for a worker of queue " + queue.name()
                         + ": its messages are released, and it will retry; give it an executor with " + concurrency()
                         + " free threads or more, or lower its concurrency: "
                         + reason,
                 System.nanoTime());
-        intake.backOff();
-        settler.settle(run, run.messages(), Settlement.release());
     }
 
-    /** Ensures that no handler gets this run. */
-    @GuardedBy("this")
-    private void release(HandlerRun<T> run) {
-        run.finish();
-        intake.remove(run);
-    }
-
-    /** Records that this many messages of the run are settled, or never will be. */
-    void onSettled(HandlerRun<T> run, int messages) {
-        if (run.onSettled(messages)) {
-            finishRun(run);
-        }
-    }
-
-    /** Finishes the run and frees its slot. */
-    void finishRun(HandlerRun<T> run) {
-        synchronized (this) {
-            run.finish();
-            if (runs.remove(run) && run.isHandled()) {
-                handled--;
+    /**
+     * Runs handlers on this thread for as long as the machine has runs for the task.
+     *
+     * @param libraryThread whether the thread belongs to this library, rather than to the user's executor
+     */
+    private void runTask(Task<LeasedDelivery<T>> task, boolean libraryThread) {
+        var context = new HandlerContext(this);
+        HandlerContext outer = workers.enter(context);
+        try {
+            Run<LeasedDelivery<T>> run =
+                    ask((machine, now) -> onTaskStarted(task, context, now)).orElse(null);
+            while (run != null) {
+                run = finish(task, context, run, handle(context, run), libraryThread);
             }
-            notifyAll();
+        } finally {
+            workers.leave(outer);
         }
-        deregisterIfDone();
-        intake.onSlotFreed();
     }
 
-    /** Records that no more messages will arrive. */
-    synchronized void markClosed() {
-        closed = true;
+    // The on... methods take the lock again, because @GuardedBy is not checked through a lambda.
+    private Optional<Run<LeasedDelivery<T>>> onTaskStarted(
+            Task<LeasedDelivery<T>> task, HandlerContext context, long now) {
+        synchronized (lock) {
+            Run<LeasedDelivery<T>> run = machine.taskStarted(task, now);
+            if (run != null) {
+                contexts.put(task, context);
+            }
+            return Optional.ofNullable(run);
+        }
     }
 
-    synchronized boolean isClosed() {
-        return closed;
+    /** Runs the handler, and returns what to do with the messages that it did not settle. Never throws. */
+    private Settlement handle(HandlerContext context, Run<LeasedDelivery<T>> run) {
+        context.submittedCommand = false;
+        // A user's executor may hand over an interrupted thread.
+        boolean before = options.executor() != null && context.thread.isInterrupted();
+        try {
+            work.handler().handle(queue, run.messages);
+            // The standard idiom restores the interrupt flag and returns.
+            boolean interrupted = context.timedOut || (context.thread.isInterrupted() && !before);
+            if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
+                throw new InterruptedException("the handler was interrupted");
+            }
+            return Settlement.ack();
+        } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
+            if (!isAbandoned(run)) { // otherwise close() has already logged it
+                failures.report(run.messages, e);
+            }
+            String prefix = context.timedOut ? "the handler exceeded maxRun: " : "";
+            return Settlement.nack(prefix + Causes.textOf(e, e::toString));
+        }
+    }
+
+    private boolean isAbandoned(Run<LeasedDelivery<T>> run) {
+        synchronized (lock) {
+            return run.state == Run.State.ABANDONED;
+        }
+    }
+
+    /** Reports that a handler has returned, and returns the next run for its thread. */
+    private @Nullable Run<LeasedDelivery<T>> finish(
+            Task<LeasedDelivery<T>> task,
+            HandlerContext context,
+            Run<LeasedDelivery<T>> run,
+            Settlement settlement,
+            boolean libraryThread) {
+        // The worker's own commands on this thread do not count, or one ack would keep the next from being coalesced.
+        boolean ordered = context.submittedCommand && queue.hasPendingCallsOnThisThread();
+        List<LeasedDelivery<T>> unsettled = new ArrayList<>(run.messages.size());
+        Map<Attempt<T>, Command<LeasedDelivery<T>>> submitted = null;
+        for (LeasedDelivery<T> message : run.messages) {
+            Attempt<T> attempt = message.lastAttempt();
+            if (attempt != null) {
+                Settlement retry = settlement.kind() == Settlement.Kind.ACK ? attempt.settlement() : settlement;
+                submitted = submitted == null ? new LinkedHashMap<>() : submitted;
+                submitted
+                        .computeIfAbsent(attempt, none -> new Command<>(new ArrayList<>(), retry))
+                        .messages
+                        .add(message);
+            } else if (!message.isSettled()) {
+                unsettled.add(message);
+            }
+        }
+        var outcome = new Outcome<>(
+                settlement, unsettled, submitted == null ? List.of() : List.copyOf(submitted.values()), ordered);
+        Run<LeasedDelivery<T>> next = ask((machine, now) ->
+                        onHandlerReturned(task, context, outcome, libraryThread, now))
+                .orElse(null);
+        if (submitted != null) {
+            submitted.forEach((attempt, command) -> watch(command, attempt.done()));
+        }
+        return next;
+    }
+
+    private Optional<Run<LeasedDelivery<T>>> onHandlerReturned(
+            Task<LeasedDelivery<T>> task,
+            HandlerContext context,
+            Outcome<LeasedDelivery<T>> outcome,
+            boolean libraryThread,
+            long now) {
+        synchronized (lock) {
+            // Only an interrupt that the application caused on its own thread is left to the application.
+            if (libraryThread || context.timedOut || Objects.requireNonNull(task.run).state == Run.State.ABANDONED) {
+                boolean unused = Thread.interrupted();
+            }
+            context.closing = false;
+            context.timedOut = false;
+            Run<LeasedDelivery<T>> next = machine.handlerReturned(task, outcome, now);
+            if (next == null) {
+                contexts.remove(task);
+            }
+            return Optional.ofNullable(next);
+        }
+    }
+
+    // Control
+
+    void start() {
+        report(WorkerMachine::start);
     }
 
     @Override
-    public synchronized int running() {
-        return runs.size() - handled;
+    public int running() {
+        synchronized (lock) {
+            return machine.occupiedSlots();
+        }
     }
 
     @Override
     public void pause() {
-        intake.pause(true);
+        report(WorkerMachine::pause);
     }
 
     @Override
     public void resume() {
-        intake.pause(false);
+        report(WorkerMachine::resume);
     }
 
     @Override
     public boolean isPaused() {
-        return intake.isPaused();
+        synchronized (lock) {
+            return machine.state() == WorkerMachine.State.PAUSED;
+        }
     }
 
     @Override
     public void resize(int limit) {
-        intake.resize(limit);
+        int checked = WorkerOptions.of(limit).concurrency();
+        report((machine, now) -> machine.resize(checked, now));
     }
 
     @Override
     public int concurrency() {
-        return intake.concurrency();
+        synchronized (lock) {
+            return machine.concurrency();
+        }
     }
 
     /** Stops leasing, and releases messages whose handler has not started. The first call starts the drain timeout. */
     void stop() {
-        synchronized (this) {
-            drainer.start();
-            closed = true;
-        }
-        intake.cancelPending();
+        report((machine, now) -> onStop(now));
     }
 
-    void releasePending() {
-        List<HandlerRun<T>> all;
-        synchronized (this) {
-            all = List.copyOf(runs);
-        }
-        releasePending(all);
-    }
-
-    /**
-     * @param candidates a subset of {@link #runs}
-     */
-    void releasePending(Collection<HandlerRun<T>> candidates) {
-        List<HandlerRun<T>> pending = new ArrayList<>();
-        synchronized (this) {
-            for (HandlerRun<T> run : candidates) {
-                if (run.isQueued()) {
-                    release(run);
-                    pending.add(run);
-                }
+    private void onStop(long now) {
+        synchronized (lock) {
+            if (!machine.isClosed()) {
+                stoppedAt = now;
             }
+            machine.stop(now);
         }
-        pending.forEach(run -> settler.settle(run, run.messages(), Settlement.release()));
     }
 
     @Override
     public void close() {
         stop();
-        HandlingWorker<?> callingWorker = workers.handlers.get(Thread.currentThread());
-        if (callingWorker != null) {
-            callingWorker.markHandlerClosing();
+        HandlerContext caller = workers.currentHandler();
+        if (caller != null) {
+            caller.worker.markClosing(caller);
         }
-        drain(callingWorker != null);
-        threads.close();
-        deregisterIfDone();
+        List<HandlerContext> exiting = handlers();
+        exiting.removeIf(context -> !context.isExitingJvm());
+        Predicate<Task<LeasedDelivery<T>>> exempt = task -> isExempt(task, exiting, caller != null);
+        boolean interrupted = awaitQuiescence(exempt);
+        report((machine, now) -> machine.stopWaiting(exempt, now));
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
-    private synchronized void markHandlerClosing() {
-        drainer.markHandlerClosing();
+    private List<HandlerContext> handlers() {
+        synchronized (lock) {
+            return new ArrayList<>(contexts.values());
+        }
     }
 
-    private synchronized void drain(boolean inHandler) {
-        drainer.await(intake::isIdle, inHandler);
+    private void markClosing(HandlerContext context) {
+        synchronized (lock) {
+            context.closing = true;
+            lock.notifyAll();
+        }
     }
 
-    /** Deregisters this worker from the node once it is stopped and its last handler has returned. */
-    private void deregisterIfDone() {
-        boolean drained;
-        boolean isEmpty;
-        synchronized (this) {
-            drained = drainer.isFinished();
-            isEmpty = drainer.isStarted() && runs.isEmpty();
+    /** A handler that closes a worker waits neither for itself nor for others that do so, or they would deadlock. */
+    private boolean isExempt(Task<LeasedDelivery<T>> task, List<HandlerContext> exiting, boolean inHandler) {
+        synchronized (lock) {
+            HandlerContext context = Objects.requireNonNull(contexts.get(task));
+            return context.thread == Thread.currentThread()
+                    || (inHandler && context.closing)
+                    || exiting.contains(context);
         }
-        if (drained) {
-            terminated.complete(null);
+    }
+
+    /** Waits until the drain timeout, even if this thread is interrupted. Returns whether it was. */
+    private boolean awaitQuiescence(Predicate<Task<LeasedDelivery<T>>> exempt) {
+        boolean interrupted = false;
+        long timeout = Calls.nanos(options.drain());
+        synchronized (lock) {
+            for (long elapsed = System.nanoTime() - stoppedAt;
+                    elapsed < timeout && !machine.isQuiescent(exempt);
+                    elapsed = System.nanoTime() - stoppedAt) {
+                try {
+                    TimeUnit.NANOSECONDS.timedWait(lock, timeout - elapsed);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
         }
-        if (isEmpty) {
-            workers.remove(this);
-        }
+        return interrupted;
     }
 
     @Override
@@ -319,7 +577,7 @@ final class HandlingWorker<T> implements Worker {
             workers.closeNode.run();
         }
         try {
-            Calls.awaitInterruptibly(terminated);
+            Calls.awaitInterruptibly(drained);
         } finally {
             try {
                 Runtime.getRuntime().removeShutdownHook(shutdownHook);

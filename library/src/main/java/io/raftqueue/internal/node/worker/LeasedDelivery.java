@@ -1,7 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Delivery;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.Settlement;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the payload type
  */
-public interface LeasedDelivery<T> extends Delivery<T> {
+public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
 
     /**
      * An attempt to settle deliveries.
@@ -21,27 +20,7 @@ public interface LeasedDelivery<T> extends Delivery<T> {
      */
     record Attempt<T>(Settlement settlement, CompletableFuture<List<LeasedDelivery<T>>> done) {}
 
-    /** The size of its payload in bytes. */
-    int size();
-
-    /** Distinguishes its queue from earlier ones of the same name. */
-    long queueUid();
-
-    /** The full length of its lease. */
-    long leaseNanos();
-
-    /** Whether a settlement was submitted for it. */
-    boolean isSettled();
-
-    /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
-    boolean hasEnded();
-
     /** The last attempt to settle it, unless that was an ack with sends. */
     @Nullable
     Attempt<T> lastAttempt();
-
-    /** Whether its message becomes a dead letter if this delivery fails. */
-    default boolean isLastAttempt(QueueSettings settings) {
-        return settings.maxDeliveries() > 0 && deliveryCount() >= settings.maxDeliveries();
-    }
 }

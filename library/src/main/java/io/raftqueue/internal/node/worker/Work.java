@@ -6,6 +6,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -15,9 +16,16 @@ import java.util.Objects;
  * @param fillNanos how long to wait for more messages after the first
  * @param <T> the payload type
  */
-public record Work<T>(int maxBatchSize, long fillNanos, BatchHandler<T> handler) {
+public record Work<T>(int maxBatchSize, long fillNanos, Invoker<T> handler) {
+
+    /** Passes the messages of one invocation to the user's handler. */
+    @FunctionalInterface
+    public interface Invoker<T> {
+        void handle(WorkSource<T> source, List<LeasedDelivery<T>> messages) throws Exception;
+    }
+
     public static <T> Work<T> oneByOne(Handler<T> handler) {
-        return new Work<>(1, 0, deliveries -> handler.handle(deliveries.all().get(0)));
+        return new Work<>(1, 0, (source, messages) -> handler.handle(messages.get(0)));
     }
 
     public static <T> Work<T> batches(int max, Duration fill, Duration maxRun, BatchHandler<T> handler) {
@@ -29,6 +37,6 @@ public record Work<T>(int maxBatchSize, long fillNanos, BatchHandler<T> handler)
             throw new IllegalArgumentException("fill is " + TimeText.of(fill)
                     + ": it must not be negative, and must be shorter than maxRun, " + TimeText.of(maxRun));
         }
-        return new Work<>(max, Calls.nanos(fill), handler);
+        return new Work<>(max, Calls.nanos(fill), (source, messages) -> handler.handle(source.asBatch(messages)));
     }
 }

@@ -6,7 +6,6 @@ import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * A queue, as a worker uses it. No method blocks, and each accepts only deliveries that this source leased.
@@ -21,13 +20,14 @@ public interface WorkSource<T> {
     /** The settings of the queue, from local state. */
     QueueSettings settings();
 
+    /** The delivery limit of the queue, from local state, or -1 if it is not known yet. */
+    int maxDeliveries();
+
     /**
      * Leases up to {@code max} messages, each a {@link LeasedDelivery}. Cancelling the future returns them to the
-     * queue.
-     *
-     * @param completionExecutor completes the future
+     * queue. It may complete on the backend's threads.
      */
-    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, Executor completionExecutor);
+    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos);
 
     /** Wraps deliveries for a handler that gets them in one call. */
     Deliveries<T> asBatch(List<LeasedDelivery<T>> deliveries);
@@ -35,8 +35,11 @@ public interface WorkSource<T> {
     /** Settles deliveries with the same {@link LeasedDelivery#queueUid} in one step. Completes with the stale ones. */
     CompletableFuture<List<LeasedDelivery<T>>> settle(List<LeasedDelivery<T>> deliveries, Settlement settlement);
 
-    /** Extends leases. A failure is only logged: the worker's next check tries again. */
-    void extend(List<LeasedDelivery<T>> deliveries, long leaseNanos);
+    /** Extends leases. Before the future completes, each delivery has its new deadline or has ended. */
+    CompletableFuture<Void> extend(List<LeasedDelivery<T>> deliveries, long leaseNanos);
+
+    /** Whether a settlement that another thread submits now could overtake a command of the current thread. */
+    boolean hasPendingCallsOnThisThread();
 
     /** The exception for a stale delivery of this message. */
     StaleDeliveryException stale(long id);

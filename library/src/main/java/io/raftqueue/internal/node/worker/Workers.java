@@ -15,29 +15,32 @@ import org.jspecify.annotations.Nullable;
 
 /** The workers of one node or client, and the threads that they share. Thread-safe. */
 public final class Workers {
+    private static final long MAX_PREFETCH_BYTES_PER_WORKER = 8 << 20;
+
+    /** The prefetched messages of all workers may use a sixteenth of the heap. */
+    private static final long MAX_PREFETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
     final String nodeId;
     final ScheduledExecutorService timer;
-    final Executor readers;
     final Executor callbacks;
     final Runnable closeNode;
+    final HandlerThreads threads = new HandlerThreads();
 
-    /** The threads that run handlers, with their workers. */
-    final Map<Thread, HandlingWorker<?>> handlers = new ConcurrentHashMap<>();
+    /** Set while a thread runs handlers. Not static, because a handler may use several nodes. */
+    @SuppressWarnings("ThreadLocalUsage")
+    private final ThreadLocal<@Nullable HandlerContext> current = new ThreadLocal<>();
 
     private final Map<HandlingWorker<?>, Lifecycle> owners = new ConcurrentHashMap<>();
 
     /**
      * Creates an empty set of workers.
      *
-     * @param readers threads that never run user code
      * @param callbacks threads that may run user code
      * @param closeNode runs when the JVM shuts down during {@link Worker#join}
      */
-    public Workers(
-            String nodeId, ScheduledExecutorService timer, Executor readers, Executor callbacks, Runnable closeNode) {
+    public Workers(String nodeId, ScheduledExecutorService timer, Executor callbacks, Runnable closeNode) {
         this.nodeId = nodeId;
         this.timer = timer;
-        this.readers = readers;
         this.callbacks = callbacks;
         this.closeNode = closeNode;
     }
@@ -62,7 +65,7 @@ public final class Workers {
             worker.close();
             throw rejection.get();
         }
-        worker.requestMessages();
+        worker.start();
         return worker;
     }
 
@@ -73,7 +76,36 @@ public final class Workers {
 
     /** Whether this thread runs a handler. Closing waits for handlers, so they must not wait for it. */
     public boolean isHandlerThread() {
-        return handlers.containsKey(Thread.currentThread());
+        return current.get() != null;
+    }
+
+    /** Records that this thread submits a command, which the ack of its handler, if any, must not overtake. */
+    public void onCommand() {
+        HandlerContext context = current.get();
+        if (context != null) {
+            context.submittedCommand = true;
+        }
+    }
+
+    @Nullable
+    HandlerContext currentHandler() {
+        return current.get();
+    }
+
+    /** Marks this thread as running handlers, and returns the argument for {@link #leave}. */
+    @Nullable
+    HandlerContext enter(HandlerContext context) {
+        HandlerContext outer = current.get(); // a fork-join pool may run a task inside another one that waits
+        current.set(context);
+        return outer;
+    }
+
+    void leave(@Nullable HandlerContext outer) {
+        current.set(outer);
+    }
+
+    long prefetchBytesPerWorker() {
+        return Math.min(MAX_PREFETCH_BYTES_PER_WORKER, MAX_PREFETCH_BYTES / Math.max(1, owners.size()));
     }
 
     /** Closes the workers of one owner. They drain at the same time. */
@@ -84,6 +116,7 @@ public final class Workers {
     /** Closes all workers. They drain at the same time. */
     public void closeAll() {
         closeIf(owner -> true);
+        threads.close();
     }
 
     private void closeIf(Predicate<Lifecycle> filter) {

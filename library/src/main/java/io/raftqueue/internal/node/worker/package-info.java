@@ -1,18 +1,25 @@
 /**
  * Workers, which lease messages and run a handler for them. The entry point is {@code Workers}. A worker sees its queue
- * only through {@code WorkSource} and {@code LeasedDelivery}.
+ * only through {@code WorkSource} and {@code LeasedDelivery}. Read in this order:
  *
- * <p>{@code HandlingWorker} runs one {@code HandlerRun} for each message or batch. Its parts lease messages
- * ({@code Intake}), form batches ({@code PendingMessages}), extend leases ({@code HandlerLeases}), report exceptions
- * ({@code HandlerFailures}), settle messages ({@code Settler}) and wait for handlers at shutdown ({@code Drainer}).
- * They synchronize on their worker.
+ * <ul>
+ *   <li>{@code WorkerMachine}: every decision, as a state machine that receives events and returns {@code Effect}s. Its
+ *       parts are {@code RunBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
+ *       {@code Settlements} (coalescing and retries) and {@code Duplicates} (redeliveries of overdue messages).
+ *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.
+ *   <li>{@code HandlerThreads} and {@code HandlerFailures}: the threads that a node's workers share, and the reports of
+ *       handlers' exceptions.
+ * </ul>
  *
  * <p>Invariants, and the tests that check them:
  *
  * <ul>
+ *   <li>In any order of events, every leased message is settled or released, and no handler starts without a slot and a
+ *       valid lease: {@code WorkerModelTest}.
+ *   <li>Quick handlers do not wait for the network, and slow ones hoard nothing: {@code PrefetchTest}.
  *   <li>A handler may close its worker, its queue or its node: {@code WorkerTest}.
  *   <li>Despite failures in the surrounding code, a handler's messages are settled according to its outcome, and its
- *       slot is freed: {@code WorkerFailureTest}, {@code WorkerBatchesTest}.
+ *       slot is freed: {@code WorkerFailureTest}, {@code WorkerBatchesTest}, {@code WorkerResilienceTest}.
  * </ul>
  */
 @NullMarked

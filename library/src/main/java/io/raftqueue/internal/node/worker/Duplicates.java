@@ -1,0 +1,61 @@
+package io.raftqueue.internal.node.worker;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link WorkerMachine} that holds back redeliveries of messages whose handler is overdue. Otherwise one
+ * message that hangs its handler would take every slot, one per {@code maxRun}.
+ *
+ * @param <M> the message type
+ */
+final class Duplicates<M extends HeldMessage> {
+    private record Key(long queueUid, long id) {
+        Key(HeldMessage message) {
+            this(message.queueUid(), message.id());
+        }
+    }
+
+    private final Set<Key> overdue = new LinkedHashSet<>();
+
+    /** The latest redelivery of each overdue message. Earlier ones are stale. */
+    private final Map<Key, Run<M>> held = new LinkedHashMap<>();
+
+    /** Starts holding back redeliveries of the messages that the run's handler has not settled. */
+    void watch(Run<M> run) {
+        run.messages.stream().filter(each -> !each.isSettled()).forEach(each -> overdue.add(new Key(each)));
+    }
+
+    /** Holds the message back if an overdue handler has it, and returns whether it did. */
+    boolean tryHold(M message, long now) {
+        if (overdue.isEmpty() || !overdue.contains(new Key(message))) {
+            return false;
+        }
+        held.put(new Key(message), new Run<>(message, 0, false, now));
+        return true;
+    }
+
+    /** Stops watching a message whose handler has returned, and returns its redelivery, if any. */
+    @Nullable
+    Run<M> unwatch(M message) {
+        overdue.remove(new Key(message));
+        return held.remove(new Key(message));
+    }
+
+    Collection<Run<M>> held() {
+        return held.values();
+    }
+
+    List<M> removeAll() {
+        List<M> all = new ArrayList<>();
+        held.values().forEach(run -> all.addAll(run.messages));
+        held.clear();
+        return all;
+    }
+}

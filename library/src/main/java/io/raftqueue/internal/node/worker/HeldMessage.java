@@ -1,0 +1,34 @@
+package io.raftqueue.internal.node.worker;
+
+/** What {@link WorkerMachine} knows about a leased message. */
+public interface HeldMessage {
+
+    /** The id of the message. */
+    long id();
+
+    /** Distinguishes its queue from earlier ones of the same name. */
+    long queueUid();
+
+    /** The size of its payload in bytes. */
+    int size();
+
+    /** The number of deliveries, including this one. */
+    int deliveryCount();
+
+    /** The full length of its lease. */
+    long leaseNanos();
+
+    /** The time until which its lease is guaranteed to last, on the scale of {@link System#nanoTime()}. */
+    long leaseDeadline();
+
+    /** Whether a settlement was submitted for it. */
+    boolean isSettled();
+
+    /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
+    boolean hasEnded();
+
+    /** Whether its message becomes a dead letter if this delivery fails. */
+    default boolean isLastAttempt(int maxDeliveries) {
+        return maxDeliveries > 0 && deliveryCount() >= maxDeliveries;
+    }
+}

@@ -1,0 +1,32 @@
+package io.raftqueue.internal.node.worker;
+
+/** A request for messages, from the decision to make it until its outcome is reported. */
+final class LeaseRequest {
+    enum State {
+        /** Its messages will be handled. */
+        WANTED,
+        /** Its messages will be released. A response is expected soon, so it is not cancelled yet. */
+        UNWANTED,
+        /** Its messages will be released if they arrive despite the cancellation. */
+        CANCELLED
+    }
+
+    final int max;
+
+    /** How long it waits for a message, or {@code Long.MAX_VALUE}. */
+    final long waitNanos;
+
+    /** Whether it asks for more than the free handlers can start. */
+    final boolean prefetches;
+
+    final long requestedAt;
+
+    State state = State.WANTED;
+
+    LeaseRequest(int max, long waitNanos, boolean prefetches, long requestedAt) {
+        this.max = max;
+        this.waitNanos = waitNanos;
+        this.prefetches = prefetches;
+        this.requestedAt = requestedAt;
+    }
+}

@@ -1,0 +1,77 @@
+package io.raftqueue.internal.node.worker;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One invocation of a handler, from the arrival of its first message until the handler returns.
+ *
+ * @param <M> the message type
+ */
+final class Run<M extends HeldMessage> {
+    private static final int MAX_BATCH_BYTES = 4 << 20;
+
+    enum State {
+        /** In the buffer. */
+        WAITING,
+        /** Its handler is running, and its leases are extended. */
+        RUNNING,
+        /** Its handler has exceeded {@code maxRun}, and its leases are left to expire. */
+        OVERDUE,
+        /** Its handler has exceeded the drain timeout. The worker no longer extends or settles its messages. */
+        ABANDONED
+    }
+
+    final long arrivedAt;
+
+    /** Whether it was leased before a handler was free for it. */
+    final boolean prefetched;
+
+    /** The messages, which no longer change once the handler has started. */
+    final List<M> messages = new ArrayList<>(1);
+
+    State state = State.WAITING;
+    long startedAt;
+
+    /** How many more messages the batch can hold. */
+    int room;
+
+    /** The total payload size of the messages that were added. */
+    long bytes;
+
+    Run(M first, int room, boolean prefetched, long now) {
+        this.arrivedAt = now;
+        this.prefetched = prefetched;
+        this.room = room;
+        this.bytes = first.size();
+        messages.add(first);
+    }
+
+    /** Adds the message to this batch, unless it does not fit or the queue was recreated in between. */
+    boolean tryAdd(M next) {
+        if (room == 0
+                || bytes + next.size() > MAX_BATCH_BYTES
+                || messages.get(0).queueUid() != next.queueUid()) {
+            return false;
+        }
+        messages.add(next);
+        bytes += next.size();
+        room--;
+        return true;
+    }
+
+    /** Returns whether another consumer may have received one of its messages by now. */
+    boolean isLeaseOver(long now) {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).leaseDeadline() - now <= 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Names at least one message for the log. */
+    static String describe(List<?> messages) {
+        return messages.get(0) + (messages.size() == 1 ? "" : " with " + (messages.size() - 1) + " more");
+    }
+}

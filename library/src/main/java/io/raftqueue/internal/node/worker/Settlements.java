@@ -1,0 +1,181 @@
+package io.raftqueue.internal.node.worker;
+
+import io.raftqueue.Settlement;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * The part of {@link WorkerMachine} that tracks messages from the decision to settle them until the outcome is known.
+ * It coalesces acks and retries failures. A retry is safe, and still succeeds after the lease has expired, until the
+ * message is redelivered.
+ *
+ * @param <M> the message type
+ */
+final class Settlements<M extends HeldMessage> {
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** One settlement of messages that have the same queue uid. */
+    static final class Command<M extends HeldMessage> {
+        final List<M> messages;
+        final Settlement settlement;
+
+        /** Whether the worker submitted the current attempt, rather than a handler. */
+        private boolean timed;
+
+        /** When the current attempt was submitted, or when the last one failed. */
+        private long since;
+
+        /** Whether the worker has closed without waiting for it. It is then not retried. */
+        private boolean abandoned;
+
+        Command(List<M> messages, Settlement settlement) {
+            this.messages = messages;
+            this.settlement = settlement;
+        }
+    }
+
+    private final Consumer<Effect<M>> effects;
+    private final Set<Command<M>> inFlight = new LinkedHashSet<>();
+    private final Deque<Command<M>> retries = new ArrayDeque<>();
+    private List<M> gatheredAcks = new ArrayList<>();
+    private int messages;
+    private int releases;
+
+    Settlements(Consumer<Effect<M>> effects) {
+        this.effects = effects;
+    }
+
+    /** Holds back an ack until {@link #flush}. The messages stay in one command, because a batch is acked atomically. */
+    void gatherAck(List<M> batch, long now) {
+        if (!gatheredAcks.isEmpty() && !fits(gatheredAcks, batch.get(0), batch.size())) {
+            flush(now);
+        }
+        for (int i = 0; i < batch.size(); i++) {
+            gatheredAcks.add(batch.get(i));
+        }
+        messages += batch.size();
+    }
+
+    private boolean fits(List<M> command, M next, int count) {
+        return command.size() + count <= DeliveryCommand.MAX_DELIVERIES
+                && command.get(0).queueUid() == next.queueUid();
+    }
+
+    /** Submits the gathered acks. */
+    void flush(long now) {
+        if (!gatheredAcks.isEmpty()) {
+            send(new Command<>(gatheredAcks, Settlement.ack()), now);
+            gatheredAcks = new ArrayList<>();
+        }
+    }
+
+    /** Settles the messages of one run immediately. */
+    void submit(List<M> batch, Settlement settlement, long now) {
+        var command = new Command<>(batch, settlement);
+        count(command, 1);
+        send(command, now);
+    }
+
+    /** Releases any number of messages, in as few commands as possible. */
+    void release(List<M> unstarted, long now) {
+        List<M> batch = new ArrayList<>();
+        for (M message : unstarted) {
+            if (!batch.isEmpty() && !fits(batch, message, 1)) {
+                submit(batch, Settlement.release(), now);
+                batch = new ArrayList<>();
+            }
+            batch.add(message);
+        }
+        if (!batch.isEmpty()) {
+            submit(batch, Settlement.release(), now);
+        }
+    }
+
+    /** Tracks a command that a handler has submitted. */
+    void adopt(Command<M> command, boolean abandoned) {
+        command.abandoned = abandoned;
+        count(command, 1);
+        inFlight.add(command);
+    }
+
+    private void send(Command<M> command, long now) {
+        command.timed = true;
+        command.since = now;
+        inFlight.add(command);
+        effects.accept(new Effect.Settle<>(command));
+    }
+
+    private void count(Command<M> command, int sign) {
+        messages += sign * command.messages.size();
+        releases += command.settlement.kind() == Settlement.Kind.RELEASE ? sign : 0;
+    }
+
+    /** Returns the round-trip time of the command, or -1 if it is unknown. */
+    long succeeded(Command<M> command, long now) {
+        inFlight.remove(command);
+        count(command, -1);
+        return command.timed ? now - command.since : -1;
+    }
+
+    /** Returns whether the command will be retried. */
+    boolean failed(Command<M> command, Failure failure, long now) {
+        inFlight.remove(command);
+        boolean retry = !command.abandoned
+                && switch (failure) {
+                    case TRANSIENT -> true;
+                    case NOT_ALLOWED -> command.messages.stream().anyMatch(each -> each.leaseDeadline() - now > 0);
+                    case PERMANENT, FATAL -> false;
+                };
+        if (retry) {
+            command.since = now;
+            retries.add(command);
+        } else {
+            count(command, -1);
+        }
+        return retry;
+    }
+
+    /** Returns the time until the next retry, or {@code Long.MAX_VALUE}. */
+    long untilRetry(long now) {
+        return retries.isEmpty() ? Long.MAX_VALUE : retries.getFirst().since + RETRY_DELAY_NANOS - now;
+    }
+
+    void retryDue(long now) {
+        while (untilRetry(now) <= 0) {
+            send(retries.remove(), now);
+        }
+    }
+
+    /** Makes the current attempt of every command its last. */
+    void abandon(long now) {
+        flush(now);
+        while (!retries.isEmpty()) {
+            send(retries.remove(), now);
+        }
+        inFlight.forEach(command -> command.abandoned = true);
+    }
+
+    /** Returns the number of messages whose outcome is not known yet. */
+    int messages() {
+        return messages;
+    }
+
+    boolean isAnyInFlight() {
+        return !inFlight.isEmpty();
+    }
+
+    boolean isReleasing() {
+        return releases > 0;
+    }
+
+    boolean areAllAbandoned() {
+        return gatheredAcks.isEmpty() && retries.isEmpty() && inFlight.stream().allMatch(each -> each.abandoned);
+    }
+}

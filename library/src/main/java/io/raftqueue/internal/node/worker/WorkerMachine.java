@@ -1,0 +1,706 @@
+package io.raftqueue.internal.node.worker;
+
+import io.raftqueue.Settlement;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All decisions of a worker, as a state machine without a clock, threads or I/O. Each event is a method that takes the
+ * current time. It updates the state and ends in {@link #advance}, which requests whatever the new state calls for. The
+ * caller then collects the {@linkplain #takeEffects effects}. Not thread-safe.
+ *
+ * <pre>
+ * LeaseRequest ──► RunBuffer ──► Task (handler) ──► Settlements
+ *                      └───────── release ──────────────┘
+ * </pre>
+ *
+ * @param <M> the message type
+ */
+final class WorkerMachine<M extends HeldMessage> {
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** A longer delay after an authorization failure, which only an operator can fix. */
+    private static final long NOT_ALLOWED_DELAY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The number of requests that a worker's capacity is divided into. */
+    private static final int SHARES = 4;
+
+    /** From this round-trip time on, a message would notice that no request is waiting at the server. */
+    private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
+
+    private static final int MAX_RESUBMISSIONS = 5;
+    private static final long RESUBMIT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    enum State {
+        /** Leases messages and starts handlers. */
+        ACTIVE,
+        /** Holds only the messages of running handlers, until it is resumed. */
+        PAUSED,
+        /** The node serves no more requests. Running handlers are still settled if possible. */
+        DISCONNECTED,
+        /** Closing, and waiting for running handlers and for settlements. */
+        DRAINING,
+        /** Closing has stopped waiting. A handler that closed its own worker is still running, or being settled. */
+        CLOSING,
+        /** Only abandoned handlers and settlements remain. */
+        DRAINED,
+        /** Nothing remains. */
+        TERMINATED
+    }
+
+    /** What the last response showed about the queue. */
+    private enum Supply {
+        UNKNOWN,
+        /** It had all the requested messages, so the next request will probably not wait. */
+        BACKLOG,
+        /** It had fewer, so the next request will probably wait. */
+        DRAINED
+    }
+
+    private final int batchSize;
+    private final long maxRunNanos;
+    private final boolean reusesTasks;
+
+    private State state = State.ACTIVE;
+    private Supply supply = Supply.UNKNOWN;
+    private int concurrency;
+    private List<Effect<M>> effects = new ArrayList<>();
+
+    private final Prefetch prefetch;
+    private final RunBuffer<M> buffer;
+    private final Duplicates<M> duplicates = new Duplicates<>();
+    private final Settlements<M> settlements = new Settlements<>(this::emit);
+
+    private final List<LeaseRequest> requests = new ArrayList<>();
+
+    /** The tasks that wait for a thread, and those that run a handler. */
+    private final Set<Task<M>> queued = new LinkedHashSet<>();
+
+    private final Set<Task<M>> running = new LinkedHashSet<>();
+
+    /** The queued task that is being submitted. One at a time, so that quick handlers wake few threads. */
+    private @Nullable Task<M> submitting;
+
+    /** The number of consecutive tasks that the executor rejected. */
+    private int rejections;
+
+    /** Whether handlers are held back until prefetched redeliveries have been returned; see {@link #shed}. */
+    private boolean shedding;
+
+    private int extensionsInFlight;
+    private long lastExtensionNanos;
+
+    private final Deadline leaseBackoff = new Deadline();
+    private final Deadline startBackoff = new Deadline();
+    private final Deadline renewalBackoff = new Deadline();
+    private final Deadline leaseCheck = new Deadline();
+    private final Deadline prefetchCheck = new Deadline();
+    private final Deadline cancellation = new Deadline();
+
+    /** The earliest {@link #tick} that was requested. */
+    private final Deadline wake = new Deadline();
+
+    WorkerMachine(WorkerOptions options, int batchSize, long fillNanos) {
+        this.batchSize = batchSize;
+        this.maxRunNanos = Calls.nanos(options.maxRun());
+        this.reusesTasks = options.executor() == null; // a user's executor may have other work to interleave
+        this.concurrency = options.concurrency();
+        this.prefetch = new Prefetch(options.prefetch(), batchSize);
+        this.buffer = new RunBuffer<>(batchSize, fillNanos);
+    }
+
+    // Queries
+
+    /** Returns the effects of the events since the last call. */
+    List<Effect<M>> takeEffects() {
+        if (effects.isEmpty()) {
+            return List.of();
+        }
+        List<Effect<M>> taken = effects;
+        effects = new ArrayList<>();
+        return taken;
+    }
+
+    State state() {
+        return state;
+    }
+
+    int concurrency() {
+        return concurrency;
+    }
+
+    /** Returns the number of occupied slots: running handlers, and runs that wait only for a thread or to be filled. */
+    int occupiedSlots() {
+        return running.size() + Math.min(buffer.size(), freeSlots());
+    }
+
+    /** Returns whether closing has nothing to wait for, apart from the handlers of exempt tasks. */
+    boolean isQuiescent(Predicate<Task<M>> exempt) {
+        return requests.isEmpty()
+                && settlements.messages() == 0
+                && running.stream().allMatch(exempt);
+    }
+
+    boolean isClosed() {
+        return state.compareTo(State.DRAINING) >= 0;
+    }
+
+    private int freeSlots() {
+        return Math.max(0, concurrency - running.size());
+    }
+
+    // Events from the user
+
+    void start(long now) {
+        advance(now);
+    }
+
+    void pause(long now) {
+        if (state == State.ACTIVE) {
+            state = State.PAUSED;
+            cancelRequests();
+            releaseUnstarted(now);
+        }
+        advance(now);
+    }
+
+    void resume(long now) {
+        if (state == State.PAUSED) {
+            state = State.ACTIVE;
+        }
+        advance(now);
+    }
+
+    void resize(int limit, long now) {
+        if (limit < concurrency && state == State.ACTIVE) {
+            cancelRequests();
+            releaseUnstarted(now);
+        }
+        concurrency = limit;
+        advance(now);
+    }
+
+    /** Begins a graceful shutdown. */
+    void stop(long now) {
+        if (!isClosed()) {
+            state = State.DRAINING;
+            recallRequests(now);
+            releaseUnstarted(now);
+        }
+        advance(now);
+    }
+
+    /** Ends the wait that follows {@link #stop}, and abandons the handlers of all tasks that are not exempt. */
+    void stopWaiting(Predicate<Task<M>> exempt, long now) {
+        if (state == State.DRAINING) {
+            state = State.CLOSING;
+        }
+        cancelRequests();
+        settlements.abandon(now);
+        for (Task<M> task : running) {
+            Run<M> run = runOf(task);
+            if (run.state != Run.State.ABANDONED && !exempt.test(task)) {
+                run.state = Run.State.ABANDONED;
+                emit(new Effect.Abandon<>(task, run));
+            }
+        }
+        advance(now);
+    }
+
+    // Events from the queue
+
+    /**
+     * @param maxDeliveries the queue's delivery limit, or -1 if it is unknown
+     * @param maxPrefetchBytes the memory that this worker may use for prefetched messages
+     */
+    void leased(LeaseRequest request, List<M> messages, int maxDeliveries, long maxPrefetchBytes, long now) {
+        requests.remove(request);
+        boolean full = messages.size() >= request.max;
+        if (full && supply == Supply.BACKLOG) {
+            prefetch.onLeaseFromBacklog(now - request.requestedAt);
+        }
+        supply = full ? Supply.BACKLOG : Supply.DRAINED;
+        prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
+        if (request.state != LeaseRequest.State.WANTED) {
+            settlements.release(messages, now);
+            if (!full) {
+                cancelUnwantedRequests(); // they would wait
+            }
+        } else if (!messages.isEmpty()) {
+            admit(messages, request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
+        }
+        advance(now);
+    }
+
+    private void admit(List<M> messages, boolean prefetched, int maxDeliveries, long now) {
+        long bytes = 0;
+        boolean atRisk = false;
+        for (M message : messages) {
+            bytes += message.size();
+            if (!duplicates.tryHold(message, now)) {
+                buffer.add(message, maxDeliveries, prefetched, now);
+                atRisk |= prefetch.isAtRisk(message);
+            }
+        }
+        prefetch.onMessageSize(bytes / messages.size());
+        scheduleLeaseCheck(messages.get(0).leaseNanos(), now);
+        if (atRisk) {
+            shed(now);
+        }
+    }
+
+    /**
+     * Stops prefetching, and releases the prefetched messages that another crash would endanger. A request that was
+     * made earlier can return a thousand redeliveries, and the first may be the one that crashes the process. No
+     * handler therefore starts until the others are back in the queue.
+     */
+    private void shed(long now) {
+        prefetch.restart();
+        List<M> surplus = buffer.remove(
+                freeSlots(), run -> run.prefetched && run.messages.stream().anyMatch(prefetch::isAtRisk));
+        if (!surplus.isEmpty()) {
+            shedding = true;
+            recallRequests(now);
+            settlements.release(surplus, now);
+        }
+    }
+
+    void leaseFailed(LeaseRequest request, Failure failure, long now) {
+        requests.remove(request);
+        if (request.state == LeaseRequest.State.WANTED) {
+            if (failure == Failure.FATAL) {
+                state = State.DISCONNECTED;
+                cancelRequests();
+                releaseUnstarted(now);
+            } else {
+                leaseBackoff.setNoLaterThan(
+                        now + (failure == Failure.NOT_ALLOWED ? NOT_ALLOWED_DELAY_NANOS : RETRY_DELAY_NANOS));
+            }
+        }
+        advance(now);
+    }
+
+    void settled(Settlements.Command<M> command, long now) {
+        long roundTrip = settlements.succeeded(command, now);
+        if (roundTrip >= 0) {
+            prefetch.onRoundTrip(roundTrip);
+        }
+        advance(now);
+    }
+
+    /** Returns whether the command will be retried. */
+    boolean settleFailed(Settlements.Command<M> command, Failure failure, long now) {
+        boolean retried = settlements.failed(command, failure, now);
+        advance(now);
+        return retried;
+    }
+
+    /** Reports the end of an extension. The messages themselves show what it achieved. */
+    void extended(boolean succeeded, long submittedAt, long now) {
+        extensionsInFlight--;
+        if (succeeded) {
+            lastExtensionNanos = now - submittedAt;
+        } else {
+            renewalBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
+        }
+        advance(now);
+    }
+
+    // Events from handler threads
+
+    /** Reports that the user's executor has queued the task. */
+    void taskAccepted(Task<M> task, long now) {
+        if (submitting == task) {
+            submitting = null;
+        }
+        advance(now);
+    }
+
+    /** Returns whether messages were released, because another worker may have a thread for them. */
+    boolean taskRejected(Task<M> task, long now) {
+        boolean released = false;
+        if (dequeue(task)) {
+            if (buffer.endsWithPrefetched() && rejections < MAX_RESUBMISSIONS) {
+                // A pool without a queue rejects a task until the thread of the previous one is idle again.
+                startBackoff.setNoLaterThan(now + (RESUBMIT_DELAY_NANOS << rejections++));
+            } else {
+                released = giveUp(buffer.remove(queued.size(), run -> true), now);
+            }
+        }
+        advance(now);
+        return released;
+    }
+
+    /** Returns the run to execute on the task's thread, or null if there is none and the task has ended. */
+    @Nullable
+    Run<M> taskStarted(Task<M> task, long now) {
+        Run<M> run = dequeue(task) && running.size() < concurrency ? assignNext(task, now) : null;
+        if (run != null) {
+            running.add(task);
+            rejections = 0;
+        }
+        advance(now);
+        return run;
+    }
+
+    /**
+     * What a handler left behind.
+     *
+     * @param settlement what to do with the unsettled messages
+     * @param submitted the settlements that the handler submitted, whose outcome will be reported
+     * @param ordered whether the settlement must be submitted by the handler's thread, to follow its other calls
+     */
+    record Outcome<M extends HeldMessage>(
+            Settlement settlement, List<M> unsettled, List<Settlements.Command<M>> submitted, boolean ordered) {}
+
+    /** Returns the next run to execute on the same thread, or null if the task has ended. */
+    @Nullable
+    Run<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
+        Run<M> run = runOf(task);
+        boolean abandoned = run.state == Run.State.ABANDONED;
+        boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;
+        prefetch.onHandled(run, now - run.startedAt);
+        for (int i = 0; i < outcome.submitted().size(); i++) {
+            settlements.adopt(outcome.submitted().get(i), abandoned);
+        }
+        List<M> unsettled = run.state == Run.State.OVERDUE
+                ? resolveDuplicates(run, outcome.unsettled(), acked)
+                : outcome.unsettled();
+        if (!abandoned && !unsettled.isEmpty()) {
+            if (acked && !outcome.ordered()) {
+                settlements.gatherAck(unsettled, now);
+            } else {
+                settlements.submit(unsettled, outcome.settlement(), now);
+            }
+        }
+        task.run = null;
+        Run<M> next = reusesTasks && running.size() <= concurrency ? assignNext(task, now) : null;
+        if (next == null) {
+            running.remove(task);
+        }
+        advance(now);
+        return next;
+    }
+
+    /**
+     * Returns the deliveries to settle for an overdue run. If it succeeded, a redelivery is acked in place of the stale
+     * original. Otherwise the redelivery is handled next.
+     */
+    private List<M> resolveDuplicates(Run<M> run, List<M> unsettled, boolean acked) {
+        List<M> current = new ArrayList<>(unsettled);
+        for (M message : run.messages) {
+            Run<M> duplicate = duplicates.unwatch(message);
+            if (duplicate != null) {
+                int index = acked ? current.indexOf(message) : -1;
+                if (index >= 0) {
+                    current.set(index, duplicate.messages.get(0));
+                } else {
+                    buffer.addFirst(duplicate);
+                }
+            }
+        }
+        return current;
+    }
+
+    // The timer
+
+    void tick(long now) {
+        wake.expire(now);
+        leaseBackoff.expire(now);
+        startBackoff.expire(now);
+        renewalBackoff.expire(now);
+        settlements.retryDue(now);
+        if (cancellation.expire(now)) {
+            cancelUnwantedRequests();
+        }
+        if (prefetchCheck.expire(now)) {
+            releaseStalePrefetch(now);
+        }
+        if (leaseCheck.expire(now)) {
+            enforceMaxRun(now);
+            extendLeases(0, now);
+        }
+        advance(now);
+    }
+
+    /** Releases prefetched messages that have waited too long, because the handlers have become slow. */
+    private void releaseStalePrefetch(long now) {
+        long patience = prefetch.patienceNanos();
+        List<M> stale = buffer.remove(freeSlots(), run -> run.prefetched && now - run.arrivedAt >= patience);
+        if (!stale.isEmpty()) {
+            prefetch.restart();
+            settlements.release(stale, now);
+        }
+    }
+
+    private void enforceMaxRun(long now) {
+        for (Task<M> task : running) {
+            Run<M> run = runOf(task);
+            if (run.state == Run.State.RUNNING && now - run.startedAt >= maxRunNanos) {
+                run.state = Run.State.OVERDUE;
+                duplicates.watch(run);
+                emit(new Effect.Overdue<>(task, run));
+            }
+        }
+        // An executor may block a submission, or silently drop a task.
+        boolean awaitedThread = !queued.isEmpty();
+        submitting = null;
+        queued.removeIf(task -> now - task.createdAt >= maxRunNanos);
+        if (giveUp(buffer.remove(0, run -> now - run.arrivedAt >= maxRunNanos), now) && awaitedThread) {
+            emit(new Effect.Starved<>());
+        }
+    }
+
+    /** Releases messages that got no thread, and backs off. Returns false if there are none. */
+    private boolean giveUp(List<M> messages, long now) {
+        if (messages.isEmpty()) {
+            return false;
+        }
+        prefetch.restart();
+        leaseBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
+        settlements.release(messages, now);
+        return true;
+    }
+
+    /** Extends, in one command, all leases of which a third has elapsed, and schedules the next check. */
+    private void extendLeases(long minNanos, long now) {
+        List<M> held = new ArrayList<>();
+        for (Task<M> task : running) {
+            if (runOf(task).state == Run.State.RUNNING) {
+                held.addAll(runOf(task).messages);
+            }
+        }
+        buffer.forEach(run -> held.addAll(run.messages));
+        for (Run<M> duplicate : duplicates.held()) {
+            if (now - duplicate.arrivedAt < maxRunNanos) {
+                held.addAll(duplicate.messages);
+            }
+        }
+        held.stream().mapToLong(HeldMessage::leaseNanos).min().ifPresent(lease -> scheduleLeaseCheck(lease, now));
+        held.removeIf(each -> each.hasEnded() || each.leaseDeadline() - now >= each.leaseNanos() / 3 * 2);
+        if (!held.isEmpty()) {
+            extensionsInFlight++;
+            emit(new Effect.Extend<>(held, Math.max(minNanos, held.get(0).leaseNanos())));
+        }
+    }
+
+    /**
+     * Schedules a check at a quarter of the lease, and at least once per second. Checks are aligned across workers so
+     * that their extensions share log entries.
+     */
+    private void scheduleLeaseCheck(long leaseNanos, long now) {
+        long interval = Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(MAX_CHECK_INTERVAL_NANOS, leaseNanos / 4));
+        leaseCheck.setNoLaterThan(now + interval - Math.floorMod(now, interval));
+    }
+
+    // What follows every event
+
+    private void advance(long now) {
+        if (shedding && !settlements.isReleasing() && requests.isEmpty()) {
+            shedding = false;
+        }
+        if (state == State.ACTIVE) {
+            requestThread(now); // first, because a message is waiting for it
+            requestMessages(now);
+        }
+        if (state != State.ACTIVE || !settlements.isAnyInFlight()) {
+            settlements.flush(now);
+        }
+        if (state == State.CLOSING
+                && settlements.areAllAbandoned()
+                && running.stream().allMatch(task -> runOf(task).state == Run.State.ABANDONED)) {
+            state = State.DRAINED;
+            emit(new Effect.Drained<>());
+        }
+        if (state == State.DRAINED && isQuiescent(task -> false)) {
+            state = State.TERMINATED;
+            emit(new Effect.Terminated<>());
+        }
+        requestTick(now);
+    }
+
+    private void requestThread(long now) {
+        if (submitting == null
+                && !startBackoff.isSet()
+                && queued.size() < freeSlots()
+                && canStartFirst(now)
+                && queued.size() < buffer.ready(now)) {
+            var task = new Task<M>(now);
+            submitting = task;
+            queued.add(task);
+            emit(new Effect.Start<>(task));
+        }
+    }
+
+    /** Returns whether a handler may start the first run. If its lease may have expired, it is renewed first. */
+    private boolean canStartFirst(long now) {
+        Run<M> first = buffer.first();
+        if (first == null || shedding || buffer.ready(now) == 0) {
+            return false;
+        }
+        if (!first.isLeaseOver(now)) {
+            return true;
+        }
+        if (extensionsInFlight == 0 && !renewalBackoff.isSet()) {
+            // On a cluster that responds more slowly than the lease lasts, only a longer one is still valid on arrival.
+            extendLeases(2 * lastExtensionNanos, now);
+        }
+        return false;
+    }
+
+    private @Nullable Run<M> assignNext(Task<M> task, long now) {
+        if (!canStartFirst(now)) {
+            return null;
+        }
+        Run<M> run = buffer.removeFirst();
+        run.state = Run.State.RUNNING;
+        run.startedAt = now;
+        task.run = run;
+        return run;
+    }
+
+    /** Requests messages for the free slots and the prefetch window. */
+    private void requestMessages(long now) {
+        if (shedding || leaseBackoff.isSet()) {
+            return;
+        }
+        int window = prefetch.window(concurrency, buffer, now);
+        int slots = concurrency - running.size() - buffer.size();
+        int forSlots = slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0);
+        for (int i = 0; i < requests.size(); i++) {
+            forSlots -= requests.get(i).max;
+        }
+        // A slot is free once its handler returns, so leasing overlaps with settling, but only up to a limit.
+        int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
+        int wanted = forSlots + window - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
+        for (int max = nextRequestSize(wanted, forSlots, window);
+                max > 0;
+                max = nextRequestSize(wanted, forSlots, window)) {
+            settlements.flush(now); // an ack travels with the lease, and may unblock the next message of its group
+            var request = new LeaseRequest(max, buffer.fillRemaining(now), max > forSlots, now);
+            requests.add(request);
+            emit(new Effect.Lease<>(request));
+            wanted -= max;
+            forSlots -= max;
+        }
+    }
+
+    /**
+     * Returns how many messages to request now, or 0. Requests are few and large, because a log entry costs far more
+     * than a message.
+     *
+     * @param wanted the number of messages that the worker can accept beyond those already requested
+     * @param forSlots the same without prefetching
+     */
+    private int nextRequestSize(int wanted, int forSlots, int window) {
+        if (wanted <= 0) {
+            return 0;
+        }
+        int share = Math.min(DeliveryCommand.MAX_DELIVERIES, (concurrency * batchSize + window) / SHARES);
+        int size;
+        if (supply == Supply.DRAINED
+                && concurrency > 1
+                && batchSize == 1
+                && prefetch.roundTripNanos() >= DISTANT_NANOS) {
+            // While one response and its successor travel, another request is waiting at the server.
+            int missing = SHARES - requests.size();
+            size = missing <= 0 ? 0 : (wanted + missing - 1) / missing;
+        } else if (requests.isEmpty()) {
+            size = wanted >= Math.min(window / 2, share) ? wanted : 0;
+        } else if (concurrency == 1 || requests.size() >= 2 * SHARES) {
+            size = 0; // responses may arrive out of order, which a single handler must not notice
+        } else if (window > 0 && supply == Supply.BACKLOG) {
+            size = wanted >= share ? wanted : 0;
+        } else {
+            size = batchSize == 1 && Math.min(wanted, forSlots) >= Math.max(1, concurrency / SHARES) ? wanted : 0;
+        }
+        return Math.min(size, DeliveryCommand.MAX_DELIVERIES);
+    }
+
+    private void requestTick(long now) {
+        if (prefetch.isAutomatic() && !prefetchCheck.isSet() && buffer.endsWithPrefetched()) {
+            prefetchCheck.setNoLaterThan(now + prefetch.patienceNanos() / 2);
+        }
+        if (buffer.size() > 0 && !leaseCheck.isSet()) { // a duplicate that is no longer held back
+            leaseCheck.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
+        }
+        long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
+        delay = Math.min(delay, Math.min(leaseBackoff.remaining(now), startBackoff.remaining(now)));
+        delay = Math.min(delay, Math.min(renewalBackoff.remaining(now), cancellation.remaining(now)));
+        delay = Math.min(delay, Math.min(leaseCheck.remaining(now), prefetchCheck.remaining(now)));
+        wake.expire(now - MAX_CHECK_INTERVAL_NANOS); // scheduling may have failed for lack of memory
+        if (delay < wake.remaining(now) && wake.remaining(now) > 0) {
+            wake.setNoLaterThan(now + delay);
+            emit(new Effect.Wake<>(delay));
+        }
+    }
+
+    // Returning messages
+
+    private void releaseUnstarted(long now) {
+        queued.clear();
+        submitting = null;
+        List<M> unstarted = buffer.remove(0, run -> true);
+        unstarted.addAll(duplicates.removeAll());
+        settlements.release(unstarted, now);
+    }
+
+    /**
+     * Withdraws all requests. The messages of a cancelled request return to the queue in the background. A prefetch
+     * from a backlog is about to be answered, so it is awaited instead, and the worker knows when its messages are back.
+     */
+    private void recallRequests(long now) {
+        for (LeaseRequest request : requests) {
+            if (request.state == LeaseRequest.State.WANTED && request.prefetches && supply == Supply.BACKLOG) {
+                request.state = LeaseRequest.State.UNWANTED;
+                cancellation.setNoLaterThan(now + prefetch.patienceNanos());
+            } else if (request.state == LeaseRequest.State.WANTED) {
+                cancel(request);
+            }
+        }
+    }
+
+    private void cancelRequests() {
+        requests.forEach(this::cancel);
+    }
+
+    private void cancelUnwantedRequests() {
+        requests.stream()
+                .filter(request -> request.state == LeaseRequest.State.UNWANTED)
+                .forEach(this::cancel);
+    }
+
+    private void cancel(LeaseRequest request) {
+        if (request.state != LeaseRequest.State.CANCELLED) {
+            request.state = LeaseRequest.State.CANCELLED;
+            emit(new Effect.Cancel<>(request));
+        }
+    }
+
+    private boolean dequeue(Task<M> task) {
+        if (submitting == task) {
+            submitting = null;
+        }
+        return queued.remove(task);
+    }
+
+    private Run<M> runOf(Task<M> task) {
+        return Objects.requireNonNull(task.run, "the task runs no handler");
+    }
+
+    private void emit(Effect<M> effect) {
+        effects.add(effect);
+    }
+}
