@@ -23,6 +23,11 @@ final class IdempotencyKeys {
      */
     record Sent(long id, long fingerprint) {}
 
+    private record Hashed(long queueUid, String key, UUID hash) {}
+
+    /** A send needs the hash of its key three times in a row: to validate, to deduplicate and to add. */
+    private @Nullable Hashed lastHashed;
+
     private final Queues queues;
     final KeyArena arena = new KeyArena();
 
@@ -45,8 +50,16 @@ final class IdempotencyKeys {
     }
 
     /** Hashes queue and key to 128 bits, enough to distinguish the keys of all queues. */
-    private static UUID fingerprint(QueueData queue, String key) {
-        return UUID.nameUUIDFromBytes((queue.uid() + " " + key).getBytes(StandardCharsets.UTF_8));
+    private UUID fingerprint(QueueData queue, String key) {
+        Hashed last = lastHashed;
+        if (last == null || last.queueUid() != queue.uid() || !last.key().equals(key)) {
+            last = new Hashed(
+                    queue.uid(),
+                    key,
+                    UUID.nameUUIDFromBytes((queue.uid() + " " + key).getBytes(StandardCharsets.UTF_8)));
+            lastHashed = last;
+        }
+        return last.hash();
     }
 
     int size() {

@@ -18,7 +18,7 @@ final class KeyArena {
 
     static final int TIME = 4;
 
-    private static final int FIELDS = 5;
+    static final int FIELDS = 5;
 
     /** A scratch slot that holds the hash being searched for. */
     static final int SEARCH_SLOT = 0;
@@ -42,6 +42,22 @@ final class KeyArena {
 
     void set(int slot, int field, long value) {
         chunks.get(slot / CHUNK_SIZE)[slot % CHUNK_SIZE * FIELDS + field] = value;
+    }
+
+    /**
+     * Returns the fields of the first {@code count} of these slots. The slots are scattered, and this tight loop lets the
+     * processor overlap their cache misses.
+     */
+    long[] gather(int[] slots, int count) {
+        long[] fields = new long[count * FIELDS];
+        for (int i = 0; i < count; i++) {
+            long[] chunk = chunks.get(slots[i] / CHUNK_SIZE);
+            int from = slots[i] % CHUNK_SIZE * FIELDS;
+            for (int field = 0; field < FIELDS; field++) {
+                fields[i * FIELDS + field] = chunk[from + field];
+            }
+        }
+        return fields;
     }
 
     /** Compares the hashes in two slots, in {@code UUID} order. */

@@ -22,7 +22,7 @@ final class KeyTable {
 
     KeyTable(KeyArena arena) {
         this.arena = arena;
-        byHash = new SortedSlots(arena::compareHashes);
+        byHash = new SortedSlots(arena::compareHashes, slot -> arena.get(slot, KeyArena.HIGH));
         byTime = new SortedSlots((slot, other) -> {
             int first = Long.compare(arena.get(slot, KeyArena.TIME), arena.get(other, KeyArena.TIME));
             return first != 0 ? first : arena.compareHashes(slot, other);
@@ -35,6 +35,9 @@ final class KeyTable {
 
     /** Returns the slot with this hash, or -1. */
     int find(UUID hash) {
+        if (size == 0) {
+            return -1;
+        }
         write(KeyArena.SEARCH_SLOT, hash);
         return byHash.find(KeyArena.SEARCH_SLOT);
     }
@@ -75,13 +78,16 @@ final class KeyTable {
 
     void write(WireWriter out) {
         out.putVarint(size);
-        byHash.forEach(slot -> {
-            out.putLong(arena.get(slot, KeyArena.HIGH));
-            out.putLong(arena.get(slot, KeyArena.LOW));
-            out.putVarint(arena.get(slot, KeyArena.ID));
-            out.putLong(arena.get(slot, KeyArena.CONTENT));
-            out.putVarint(arena.get(slot, KeyArena.TIME));
-        });
+        for (SortedSlots.Block block : byHash.blocks) {
+            long[] fields = arena.gather(block.slots, block.size);
+            for (int at = 0; at < fields.length; at += KeyArena.FIELDS) {
+                out.putLong(fields[at + KeyArena.HIGH]);
+                out.putLong(fields[at + KeyArena.LOW]);
+                out.putVarint(fields[at + KeyArena.ID]);
+                out.putLong(fields[at + KeyArena.CONTENT]);
+                out.putVarint(fields[at + KeyArena.TIME]);
+            }
+        }
     }
 
     /**

@@ -241,7 +241,7 @@ class IdempotencyKeyCapacityTest {
         for (KeyTable table : keys.byQueue.values()) {
             for (SortedSlots sorted : List.of(table.byHash, table.byTime)) {
                 bytes += sorted.blocks.stream()
-                        .mapToLong(block -> 4L * block.slots.length)
+                        .mapToLong(block -> 4L * block.slots.length + 2L * block.hints.length)
                         .sum();
             }
         }
