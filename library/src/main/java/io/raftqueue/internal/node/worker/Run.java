@@ -19,7 +19,9 @@ final class Run<M extends HeldMessage> {
         /** Its handler has exceeded {@code maxRun}, and its leases are left to expire. */
         OVERDUE,
         /** Its handler has exceeded the drain timeout. The worker no longer extends or settles its messages. */
-        ABANDONED
+        ABANDONED,
+        /** Its handler has returned. */
+        RETURNED
     }
 
     final long arrivedAt;

@@ -385,10 +385,11 @@ final class WorkerMachine<M extends HeldMessage> {
                 settlements.submit(unsettled, outcome.settlement(), now);
             }
         }
-        task.run = null;
+        run.state = Run.State.RETURNED;
         Run<M> next = reusesTasks && running.size() <= concurrency ? assignNext(task, now) : null;
         if (next == null) {
             running.remove(task);
+            task.run = null;
         }
         advance(now);
         return next;

@@ -1,0 +1,205 @@
+package io.raftqueue.internal.node.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.SimulatedWorker.Ending;
+import io.raftqueue.internal.node.worker.SimulatedWorker.Executing;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how much a worker leases, and when. Time is simulated, so rates do not depend on the machine. */
+class PrefetchTest {
+    private static final WorkerOptions EIGHT = WorkerOptions.of(8);
+    private static final Duration QUICK = Duration.ofNanos(20_000);
+    private static final Duration SECOND = Duration.ofSeconds(1);
+
+    private final SimulatedQueue queue = new SimulatedQueue();
+
+    private SimulatedWorker worker(WorkerOptions options, int roundTripMillis, Duration handling) {
+        return worker(options, 1, roundTripMillis, handling);
+    }
+
+    private SimulatedWorker worker(WorkerOptions options, int batchSize, int roundTripMillis, Duration handling) {
+        var worker = new SimulatedWorker(queue, options, batchSize, Duration.ZERO);
+        worker.latency = () -> roundTripMillis * 500_000L;
+        worker.handlingNanos = message -> handling.toNanos();
+        return worker;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 20, 200000", "20, 20, 60000", "2, 5000, 1570", "20, 5000, 1450"})
+    void handlersDoNotWaitForTheNetwork(int roundTripMillis, int handlingMicros, int minPerSecond) {
+        queue.send(minPerSecond, 100);
+        SimulatedWorker worker = worker(EIGHT, roundTripMillis, Duration.ofNanos(handlingMicros * 1_000L));
+        queue.runUntil(queue::isEmpty);
+        assertThat(queue.elapsed()).isLessThan(SECOND);
+        assertThat(worker.maxUnstarted).isLessThanOrEqualTo(8 + Prefetch.MAX_MESSAGES);
+        assertThat(worker.released + worker.cancellations).isZero();
+    }
+
+    @Test
+    void quickHandlersCostFewCommands() {
+        queue.send(50_000, 100);
+        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.leaseRequests + worker.ackCommands).isLessThan(500);
+    }
+
+    @Test
+    void batchHandlersPrefetchWholeBatches() {
+        queue.send(30_000, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(2), 100, 20, Duration.ofMillis(1));
+        queue.runUntil(queue::isEmpty);
+        assertThat(queue.elapsed()).isLessThan(SECOND);
+        assertThat(worker.maxUnstarted).isLessThanOrEqualTo(200 + Prefetch.MAX_MESSAGES);
+    }
+
+    @Test
+    void twoWorkersShareSlowMessagesEvenly() {
+        queue.send(100, 100);
+        List<SimulatedWorker> workers =
+                List.of(worker(WorkerOptions.of(5), 2, SECOND), worker(WorkerOptions.of(5), 20, SECOND));
+        queue.runUntil(queue::isEmpty);
+        assertThat(workers).allSatisfy(worker -> {
+            assertThat(worker.startedIds).hasSize(50);
+            assertThat(worker.maxUnstarted).isEqualTo(5);
+        });
+    }
+
+    @Test
+    void oneHandlerKeepsTheOrderWhenAMessageFails() {
+        queue.send(300, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(1), 20, QUICK);
+        worker.ending =
+                message -> message.id() % 50 == 0 && message.deliveryCount() == 1 ? Ending.THROWS : Ending.RETURNS;
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.startedIds).hasSize(306).isSorted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void nothingIsPrefetchedWithALowDeliveryLimit(int maxDeliveries) {
+        queue.maxDeliveries = maxDeliveries;
+        queue.send(1_000, 100);
+        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.maxUnstarted).isLessThanOrEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 20", "0, 1000000", "5, 20", "5, 1000000"})
+    void aFixedPrefetchIgnoresTheHandlingTime(int prefetch, int handlingMicros) {
+        queue.send(200, 100);
+        SimulatedWorker worker = worker(EIGHT.prefetch(prefetch), 20, Duration.ofNanos(handlingMicros * 1_000L));
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.maxUnstarted).isEqualTo(8 + prefetch);
+        assertThat(worker.released).isZero();
+    }
+
+    @Test
+    void prefetchIsLimitedInBytes() {
+        queue.send(1_000, 1 << 20);
+        SimulatedWorker worker = worker(EIGHT, 20, Duration.ofMillis(1));
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.maxUnstarted).isLessThanOrEqualTo(8 + (int) (SimulatedWorker.MAX_PREFETCH_BYTES >> 20));
+    }
+
+    @Test
+    void prefetchedMessagesAreReleasedWhenHandlersBecomeSlow() {
+        queue.send(10_000, 100);
+        SimulatedWorker worker = worker(EIGHT, 2, QUICK);
+        worker.handlingNanos = message -> (message.id() <= 5_000 ? QUICK : Duration.ofSeconds(10)).toNanos();
+        queue.runUntil(() -> queue.acked == 5_000);
+        assertThat(queue.leased()).isGreaterThan(100);
+        queue.runFor(SECOND);
+        assertThat(queue.leased()).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 100, 1_000, 5_000})
+    void closeLeavesNothingLeased(int closeAfter) {
+        queue.send(10_000, 100);
+        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+        queue.runUntil(() -> worker.startedIds.size() >= closeAfter);
+        worker.close();
+        queue.runUntil(() -> worker.drained);
+        assertThat(queue.leased()).isZero();
+        assertThat(queue.acked).isEqualTo(worker.startedIds.size());
+    }
+
+    /** Each new process is idle with a large request when the leases of its predecessor expire. */
+    @Test
+    void aCrashLoopMakesNoDeadLettersOfPrefetchedMessages() {
+        queue.maxDeliveries = 4;
+        queue.send(5_000, 100);
+        long poison = 3_000;
+        Map<Long, Integer> starts = new HashMap<>();
+        while (!queue.isEmpty()) {
+            SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+            worker.ending = message -> message.id() == poison ? Ending.CRASHES_PROCESS : Ending.RETURNS;
+            queue.send(1_000, 100);
+            queue.runUntil(() -> worker.crashed || queue.isEmpty());
+            worker.startedIds.forEach(id -> starts.merge(id, 1, Integer::sum));
+        }
+        // As without prefetch, messages that were leased for the same round of handlers may share the fate.
+        assertThat(queue.dead).contains(poison).allMatch(id -> Math.abs(id - poison) < 16);
+        assertThat(starts).containsEntry(poison, 4);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 8, 1", "20, 8, 4", "20, 1, 1"})
+    void aDistantWorkerKeepsSeveralRequestsWaiting(int roundTripMillis, int concurrency, int requests) {
+        SimulatedWorker worker = worker(WorkerOptions.of(concurrency), roundTripMillis, QUICK);
+        for (int i = 0; i < 100; i++) {
+            queue.send(1, 100);
+            queue.runFor(Duration.ofMillis(50));
+        }
+        assertThat(queue.waitingRequests()).isEqualTo(requests);
+        assertThat(worker.cancellations).isZero();
+    }
+
+    @Test
+    void aTrickleReachesADistantHandlerInLittleMoreThanHalfARoundTrip() {
+        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+        Map<Long, Long> sentAt = new HashMap<>();
+        LongStream.Builder delays = LongStream.builder();
+        worker.ending = message -> {
+            delays.add(queue.now() - sentAt.get(message.id()));
+            return Ending.RETURNS;
+        };
+        for (long id = 1; id <= 1_000; id++) {
+            sentAt.put(id, queue.now());
+            queue.send(1, 100);
+            queue.runFor(Duration.ofMillis(2));
+        }
+        assertThat(Duration.ofNanos(delays.build().sorted().toArray()[500])).isLessThan(Duration.ofMillis(16));
+    }
+
+    /** A pool without a queue rejects a task that is submitted before the thread of the previous one is idle. */
+    @Test
+    void aBrieflyBusyExecutorCausesNoRelease() {
+        queue.send(5_000, 100);
+        SimulatedWorker worker = worker(EIGHT.executor(Runnable::run), 2, QUICK);
+        int[] tasks = {0};
+        worker.executing = () -> ++tasks[0] % 100 == 0 ? Executing.REJECTS : Executing.RUNS;
+        queue.runUntil(queue::isEmpty);
+        assertThat(worker.released).isZero();
+    }
+
+    @Test
+    void handlersStartThoughResponsesTakeLongerThanTheLease() {
+        queue.lease = SECOND;
+        queue.send(1, 100);
+        worker(WorkerOptions.of(1), 3_000, QUICK);
+        queue.runUntil(() -> queue.acked == 1 || !queue.dead.isEmpty());
+        assertThat(queue.dead).isEmpty();
+    }
+}
