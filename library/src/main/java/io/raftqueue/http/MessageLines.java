@@ -7,13 +7,19 @@ import io.raftqueue.NodeDirectory;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonSanitizer;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.Locale;
 
-/** Writes the messages of a {@link NodeDirectory} as JSON Lines, with the same fields as in the HTTP API. */
+/**
+ * Writes the messages of a {@link NodeDirectory} as JSON Lines, with the same fields as in the HTTP API. A JSON body
+ * with white space also has {@code payloadBase64}, so that every body can be restored byte for byte.
+ */
 public final class MessageLines {
     private final OutputStream out;
 
@@ -33,6 +39,12 @@ public final class MessageLines {
         MessageStatus<byte[]> status = stored.status();
         Message<byte[]> message = status.message();
         var extraFields = new StringBuilder();
+        if (losesWhitespace(message.contentType(), message.payload())) {
+            extraFields
+                    .append(",\"payloadBase64\":\"")
+                    .append(Base64.getEncoder().encodeToString(message.payload()))
+                    .append('"');
+        }
         if (status.state() == MessageState.DELAYED && stored.remaining() != null) {
             extraFields
                     .append(",\"delay\":\"")
@@ -71,6 +83,18 @@ public final class MessageLines {
         for (byte[] chunk : line.chunks()) {
             out.write(chunk);
         }
+    }
+
+    /** Whether the line would have only the compacted JSON, from which an import cannot restore the body. */
+    private static boolean losesWhitespace(String contentType, byte[] payload) {
+        if (!MessageJson.isJson(contentType)) {
+            return false;
+        }
+        byte[] compact = Json.compact(payload);
+        return compact != null
+                && compact.length < payload.length
+                && MessageJson.Form.of(contentType, payload) == MessageJson.Form.JSON
+                && Arrays.equals(JsonSanitizer.sanitize(payload), payload);
     }
 
     private static String lower(Enum<?> constant) {

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
@@ -50,7 +51,7 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         JsonNode queues = client.get("/queues").json().path("queues");
         var pending = new TreeMap<String, CompletableFuture<Node>>();
         // This node responded, though perhaps not at its advertised address. Only it is asked about the queues.
-        HostPort server = client.server();
+        ServerAddress server = client.server();
         pending.put(stats.path("id").asText(), fetchAsync(threads, client.node(), server, "/overview"));
         for (JsonNode member : members) {
             HostPort address = address(member.path("httpAddress").asText(""));
@@ -58,7 +59,8 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
                     && member.path("reachable").asBoolean()
                     && !member.path("self").asBoolean()) {
                 pending.put(
-                        member.path("id").asText(), fetchAsync(threads, client.node(), address, "/overview?queue="));
+                        member.path("id").asText(),
+                        fetchAsync(threads, client.node(), client.node().address(address), "/overview?queue="));
             }
         }
         var nodes = new TreeMap<String, Node>();
@@ -84,11 +86,11 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
     }
 
     private static CompletableFuture<Node> fetchAsync(
-            ExecutorService threads, NodeClient client, HostPort node, String overview) {
+            ExecutorService threads, NodeClient client, ServerAddress node, String overview) {
         return CompletableFuture.supplyAsync(() -> fetchNode(client, node, overview), threads);
     }
 
-    private static Node fetchNode(NodeClient client, HostPort node, String overview) {
+    private static Node fetchNode(NodeClient client, ServerAddress node, String overview) {
         try {
             String notReady = StatusCommand.notReady(client.get(node, "/readyz"));
             JsonNode problems = client.get(node, overview).json().path("troubles");

@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.slf4j.helpers.NOP_FallbackServiceProvider;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.OptionSpec;
@@ -27,6 +28,9 @@ public final class Main {
         Shutdown early = runsNode ? Shutdown.onSignal(() -> {}) : null;
         SerialFilter.install();
         shortenDnsCache();
+        if (args.length > 0 && (SingleCommandLine.SHORT_CLIENTS.contains(args[0]) || args[0].equals("rehearse"))) {
+            disableLogging();
+        }
         int code = SingleCommandLine.of(args, System.getenv())
                 .setOut(Output.stdout())
                 .execute(args);
@@ -44,6 +48,14 @@ public final class Main {
         if (Security.getProperty("networkaddress.cache.ttl") == null) {
             Security.setProperty("networkaddress.cache.ttl", "1");
             Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        }
+    }
+
+    /** Skips Logback, which takes longer to start than a message takes to send, unless the user configures it. */
+    private static void disableLogging() {
+        if (System.getProperty("logback.configurationFile") == null && System.getProperty("slf4j.provider") == null) {
+            System.setProperty("slf4j.provider", NOP_FallbackServiceProvider.class.getName());
+            System.setProperty("slf4j.internal.verbosity", "WARN");
         }
     }
 

@@ -61,6 +61,9 @@ final class SingleCommandLine implements ServerOptions.Program {
 
     private static final Set<String> NEED_ALL = Set.of("completion", "rehearse");
 
+    /** The short commands that run on the library's client. They need no object mapper, and report all failures themselves. */
+    static final Set<String> SHORT_CLIENTS = Set.of("send", "receive", "move", "requeue", "purge");
+
     private final Map<String, String> environment;
 
     @Option(
@@ -88,7 +91,8 @@ final class SingleCommandLine implements ServerOptions.Program {
         if (args.length > 0 && !args[0].startsWith("-") && !NEED_ALL.contains(args[0])) {
             for (Class<?> commandClass : ALL) {
                 if (commandClass.getAnnotation(Command.class).name().equals(args[0])) {
-                    if (commandClass.getPackageName().startsWith(NodeClient.class.getPackageName())) {
+                    if (commandClass.getPackageName().startsWith(NodeClient.class.getPackageName())
+                            && !SHORT_CLIENTS.contains(args[0])) {
                         preloadJackson();
                     }
                     return Main.configured(

@@ -1,7 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
@@ -71,7 +71,7 @@ final class StatusCommand implements Callable<Integer> {
             return new StatusWatch(cluster, options.output(), Duration.ofSeconds(watch)).run();
         }
         NodeClient client = cluster.node().withTimeout(TIMEOUT);
-        HostPort node = firstResponsive(client, cluster.servers());
+        ServerAddress node = cluster.skipUnresponsive().server();
         JsonNode stats = json(client, node, "/stats");
         JsonNode members = json(client, node, "/members").path("members");
         // Knowing a leader does not imply readiness: its disk may hang, or this node may have left the cluster.
@@ -96,20 +96,6 @@ final class StatusCommand implements Callable<Integer> {
         }
         out.flush();
         return notReady == null ? 0 : CommandFailure.RUNTIME;
-    }
-
-    /** Returns the first server that responds, or else the last one, whose error the caller then reports. */
-    private static HostPort firstResponsive(NodeClient client, List<HostPort> servers) throws InterruptedException {
-        int last = servers.size() - 1;
-        for (HostPort server : servers.subList(0, last)) {
-            try {
-                var unused = client.get(server, "/stats");
-                return server;
-            } catch (IOException e) {
-                // If it is a member, the next server reports it as unreachable.
-            }
-        }
-        return servers.get(last);
     }
 
     static @Nullable String notReady(NodeClient.Response readiness) {
@@ -180,7 +166,8 @@ final class StatusCommand implements Callable<Integer> {
         return text.isEmpty() ? "-" : text;
     }
 
-    private static NodeClient.Response get(NodeClient client, HostPort node, String path) throws InterruptedException {
+    private static NodeClient.Response get(NodeClient client, ServerAddress node, String path)
+            throws InterruptedException {
         try {
             return client.get(node, path);
         } catch (IOException e) {
@@ -189,7 +176,7 @@ final class StatusCommand implements Callable<Integer> {
         }
     }
 
-    private static JsonNode json(NodeClient client, HostPort node, String path) throws InterruptedException {
+    private static JsonNode json(NodeClient client, ServerAddress node, String path) throws InterruptedException {
         NodeClient.Response response = get(client, node, path);
         if (response.requiresHttps()) {
             throw CommandFailure.runtime(

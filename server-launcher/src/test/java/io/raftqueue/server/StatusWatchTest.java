@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.ClusterClient;
 import java.io.IOException;
@@ -113,7 +113,7 @@ class StatusWatchTest {
             node.configureQueue("orders", settings -> settings.paused(true), Duration.ofSeconds(10))
                     .join();
             var client = new ClusterClient(
-                    List.of(HostPort.parse(http.address(), HostPort.Use.CONNECT)), ClientCredentials.NONE);
+                    ServerAddresses.parse(List.of(http.address())).all(), ClientCredentials.NONE);
             JsonNode round = new StatusWatch(client, null, Duration.ZERO).report(ClusterView.fetch(client, threads));
             assertThat(problems(round))
                     .contains("orders is paused: 0 messages waiting. Resume when the workers can continue.");

@@ -193,8 +193,7 @@ class WorkIT {
     }
 
     private void stoppedCommandsLeaveNoLeases() throws Exception {
-        send("many", 1_000);
-        send("many", 1_000);
+        send("many", 100_000); // more than a move gets through before the signal
         String server = " --server=" + cluster.httpAddress(0);
         NodeProcess move = processes.start("move many moved" + server);
         await("some are moved")
@@ -206,7 +205,7 @@ class WorkIT {
         assertThat(stats("many").path("leased").asInt()).isZero();
         int moved = stats("moved").path("depth").asInt();
         assertThat(move.out()).containsExactly("{\"moved\":" + moved + "}");
-        assertThat(stats("many").path("depth").asInt()).isEqualTo(2_000 - moved);
+        assertThat(stats("many").path("depth").asInt()).isEqualTo(100_000 - moved);
 
         NodeProcess receive = processes.start("receive many --max=5000" + server);
         receive.awaitLine(".*");
@@ -215,7 +214,7 @@ class WorkIT {
 
         assertThat(stats("many").path("leased").asInt()).isZero();
         assertThat(stats("many").path("depth").asInt())
-                .isEqualTo(2_000 - moved - receive.out().size());
+                .isEqualTo(100_000 - moved - receive.out().size());
     }
 
     private void workerExitsOnBrokenPipe() throws Exception {

@@ -1,6 +1,11 @@
 package io.raftqueue.server.client;
 
+import io.raftqueue.RaftQueueClientBuilder;
+import io.raftqueue.Tls;
 import io.raftqueue.internal.text.AsciiFile;
+import io.raftqueue.internal.tls.ClientTrust;
+import io.raftqueue.internal.tls.Pem;
+import io.raftqueue.internal.tls.TokenFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.secrets.Trust;
@@ -9,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Map;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -18,18 +24,23 @@ import picocli.CommandLine.Option;
  *
  * @param ca the CA to trust; null for the JVM's trust store
  * @param token the bearer token; null for none
+ * @param tokenFile the file that the token was read from, and is reread from when it changes; null for none
  * @param https false for plain HTTP
  */
-public record ClientCredentials(@Nullable Path ca, @Nullable String token, boolean https) {
+public record ClientCredentials(
+        @Nullable Path ca, @Nullable String token, @Nullable Path tokenFile, boolean https) {
     public static final ClientCredentials NONE = new ClientCredentials(null, null);
 
     /** Uses https if a CA is given. */
     public ClientCredentials(@Nullable Path ca, @Nullable String token) {
-        this(ca, token, ca != null);
+        this(ca, token, null, ca != null);
     }
 
     /** An environment variable rather than a flag, because every user of a machine can see a process's arguments. */
     public static final String TOKEN = "RAFTQUEUE_TOKEN";
+
+    /** Appended to a node's rejection of the credentials. */
+    public static final String REMEDY = "; pass the token with --token-file=FILE or in " + TOKEN;
 
     /** The flags for these settings, shared by all commands that connect to a node. */
     public static final class Flags {
@@ -55,7 +66,9 @@ public record ClientCredentials(@Nullable Path ca, @Nullable String token, boole
          */
         public ClientCredentials read(Map<String, String> environment, @Nullable Path ownCertificates) {
             Path ca = OptionValue.file(OptionValue.text("ca", this.ca, environment, ""));
-            return new ClientCredentials(ca == null ? ownCertificates : ca, token(environment));
+            Path trusted = ca == null ? ownCertificates : ca;
+            Path file = OptionValue.file(OptionValue.text("token-file", tokenFile, environment, ""));
+            return new ClientCredentials(trusted, token(environment), file, trusted != null);
         }
 
         private @Nullable String token(Map<String, String> environment) {
@@ -83,18 +96,43 @@ public record ClientCredentials(@Nullable Path ca, @Nullable String token, boole
         }
     }
 
-    /** Returns the TLS context, or null for plain HTTP. */
+    /** Gives these credentials to a Java client. */
+    void applyTo(RaftQueueClientBuilder builder) {
+        builder.token(tokens());
+        Tls tls = tls();
+        if (tls != null) {
+            builder.tls(tls);
+        }
+    }
+
+    /** Returns the source of the token for each request. */
+    Supplier<@Nullable String> tokens() {
+        if (token != null && tokenFile != null && Files.isRegularFile(tokenFile)) { // a pipe can be read only once
+            Supplier<String> latest = TokenFile.watch(tokenFile);
+            return () -> latest.get();
+        }
+        return () -> token;
+    }
+
+    /** Returns the source of the TLS context for each connection, or null for plain HTTP. */
     @Nullable
-    SSLContext context() {
-        if (!https) {
+    Supplier<SSLContext> contexts() {
+        return https ? ClientTrust.of(tls()) : null;
+    }
+
+    /** Returns null for plain HTTP and for the JVM's trust store. */
+    private @Nullable Tls tls() {
+        if (!https || ca == null) {
             return null;
         }
+        Path caPem = ca.resolve("ca.pem"); // the name that "queue certs" uses; other tools use ca.crt
+        Path file = !Files.isDirectory(ca) ? ca : Files.exists(caPem) ? caPem : ca.resolve("ca.crt");
         try {
-            if (ca == null) {
-                return SSLContext.getDefault();
+            if (Pem.certificatesIn(file).stream().anyMatch(certificate -> certificate.getBasicConstraints() >= 0)) {
+                return Tls.trust(file);
             }
-            Path caPem = ca.resolve("ca.pem"); // the name that "queue certs" uses; other tools use ca.crt
-            return Trust.contextFor(!Files.isDirectory(ca) ? ca : Files.exists(caPem) ? caPem : ca.resolve("ca.crt"));
+            SSLContext pinned = Trust.contextFor(file); // without a CA, its certificates are trusted directly
+            return Tls.of(() -> pinned);
         } catch (IOException | GeneralSecurityException | IllegalStateException e) {
             throw CommandFailure.runtime("the CA in " + ca + " cannot be used: " + CommandFailure.oneLine(e)
                     + ": set -ca to the ca.pem written by \"queue certs\"");

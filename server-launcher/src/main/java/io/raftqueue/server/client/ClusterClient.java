@@ -1,30 +1,41 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RaftQueueClientBuilder;
+import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.httpclient.ClientResponse;
+import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.NotSentException;
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP client for a cluster. Fails over to the next server when one does not respond or cannot serve. A request that
- * may have been applied is retried only if it is marked idempotent. Thread-safe.
+ * A plain HTTP client for a cluster's read-only and administrative routes. Tries the next server when one does not
+ * respond or cannot serve, unless the request may have been applied and is not idempotent. Thread-safe.
  */
 public final class ClusterClient {
     /** Longer than the ten seconds that a node waits for a leader. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
+
+    /** How long a server may take to begin a response that should be immediate, before the others are tried. */
+    public static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(2);
+
+    /** The largest message that a node can be configured to accept. Each node enforces its own limit. */
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
     /** The read timeout for a response body. */
     private static final int READ_TIMEOUT_MILLIS = 30_000;
@@ -32,7 +43,8 @@ public final class ClusterClient {
     private static final long INITIAL_BACKOFF_MILLIS = 50;
     private static final long MAX_BACKOFF_MILLIS = 1_000;
 
-    private final List<HostPort> servers;
+    private final List<ServerAddress> servers;
+    private final ClientCredentials login;
     private final NodeClient node;
     private final Duration retryTimeout;
 
@@ -44,11 +56,17 @@ public final class ClusterClient {
      * @param login the credentials for all servers
      * @throws CommandFailure if the CA cannot be used
      */
-    public ClusterClient(List<HostPort> servers, ClientCredentials login) {
-        this(List.copyOf(servers), new NodeClient(RESPONSE_TIMEOUT, login), Duration.ZERO, new AtomicInteger());
+    public ClusterClient(List<ServerAddress> servers, ClientCredentials login) {
+        this(List.copyOf(servers), login, new NodeClient(RESPONSE_TIMEOUT, login), Duration.ZERO, new AtomicInteger());
     }
 
-    private ClusterClient(List<HostPort> servers, NodeClient node, Duration retryTimeout, AtomicInteger current) {
+    private ClusterClient(
+            List<ServerAddress> servers,
+            ClientCredentials login,
+            NodeClient node,
+            Duration retryTimeout,
+            AtomicInteger current) {
+        this.login = login;
         this.servers = servers;
         this.node = node;
         this.retryTimeout = retryTimeout;
@@ -61,21 +79,46 @@ public final class ClusterClient {
      * @param retryTimeout how long to retry; with zero, each server is tried once
      */
     public ClusterClient retryingFor(Duration retryTimeout) {
-        return new ClusterClient(servers, node, retryTimeout, current);
+        return new ClusterClient(servers, login, node, retryTimeout, current);
+    }
+
+    /** Returns a Java client for the same cluster, which starts with the server that responded last. */
+    public RaftQueueClient openClient(Duration timeout) {
+        var ordered = new ArrayList<>(servers);
+        Collections.rotate(ordered, -ordered.indexOf(server()));
+        RaftQueueClientBuilder builder = RaftQueueClient.builder()
+                .to(ordered.stream().map(ServerAddress::url).toArray(String[]::new))
+                .timeout(timeout)
+                .maxMessageBytes(MAX_MESSAGE_BYTES);
+        login.applyTo(builder);
+        return builder.open();
+    }
+
+    /** Skips servers that do not respond promptly. For a request that may itself take long. */
+    public ClusterClient skipUnresponsive() throws InterruptedException {
+        for (int tried = 1; tried < servers.size(); tried++) {
+            try {
+                var unused = node.withTimeout(FAILOVER_TIMEOUT).get(server(), "/readyz");
+                break;
+            } catch (IOException e) {
+                failOverFrom(server());
+            }
+        }
+        return this;
     }
 
     /** Returns the server that responded last, or the first one. */
-    public HostPort server() {
+    public ServerAddress server() {
         return servers.get(Math.floorMod(current.get(), servers.size()));
     }
 
     /** Returns the servers in their configured order. */
-    public List<HostPort> servers() {
+    public List<ServerAddress> servers() {
         return servers;
     }
 
     /** Makes the server after the given one the first to be tried. */
-    public void failOverFrom(HostPort server) {
+    public void failOverFrom(ServerAddress server) {
         current.set(servers.indexOf(server) + 1);
     }
 
@@ -87,6 +130,20 @@ public final class ClusterClient {
     /** URL-encodes a path segment or query value. */
     public static String encoded(String text) {
         return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    /** Rejects an invalid queue name before anything is sent. An empty one is a usage error. */
+    public static void checkQueue(String name) {
+        String unused = queue(name);
+        checkName(name);
+    }
+
+    /** Rejects the queue names that the HTTP API rejects, so that no command creates a queue that it cannot reach. */
+    public static void checkName(String name) {
+        if (!Name.isValid(name) || name.equals(".") || name.equals("..")) {
+            throw CommandFailure.runtime("queue name " + Json.quote(name) + " is not usable: it must be 1 to "
+                    + Name.MAX_LENGTH + " letters, digits, dots, dashes and underscores, but not . or ..");
+        }
     }
 
     /** Returns the path of a queue. */
@@ -111,7 +168,7 @@ public final class ClusterClient {
      * @param path including the query; see {@link #encoded}
      */
     public Request get(String path) {
-        return new Request("GET", path).idempotent();
+        return new Request("GET", path).readOnly();
     }
 
     /** Returns a request that is not retried after an unknown outcome, unless it is marked idempotent. */
@@ -133,10 +190,7 @@ public final class ClusterClient {
         T read(ClientResponse response) throws IOException;
     }
 
-    /**
-     * A request to be sent. Not thread-safe. When resent after a failure, it keeps its sequence number, unless the
-     * cluster has recorded a response for that number.
-     */
+    /** A request to be sent. Not thread-safe. */
     public final class Request {
         private final String method;
         private final String path;
@@ -144,9 +198,7 @@ public final class ClusterClient {
         private byte[] body = {};
         private Duration timeout = RESPONSE_TIMEOUT;
         private boolean idempotent;
-        private boolean waitsForCapacity = true;
-        private @Nullable RequestSession session;
-        private List<String> sequenceHeaders = List.of();
+        private boolean readOnly;
         private boolean outcomeUnknown;
 
         private Request(String method, String path) {
@@ -169,57 +221,21 @@ public final class ClusterClient {
             return this;
         }
 
-        /** Whether an attempt may have been applied without a response that confirms it. */
-        public boolean isOutcomeUnknown() {
-            return outcomeUnknown;
-        }
-
-        /** Marks the request as safe to retry, such as a send with an idempotency key. */
+        /** Marks the request as safe to retry. */
         public Request idempotent() {
             idempotent = true;
             return this;
         }
 
-        /**
-         * Makes the request idempotent with a sequence number: every attempt gets the response of the first one that
-         * was applied.
-         */
-        public Request inSession(RequestSession session) {
-            this.session = session;
+        /** Marks the request as one that changes nothing, and that a healthy server responds to at once. */
+        public Request readOnly() {
+            readOnly = true;
             return idempotent();
-        }
-
-        /**
-         * Sets whether to retry while the queue is full. If not, a numbered request returns at once; see
-         * {@link #isRejectedAsFull}.
-         */
-        public Request waitsForCapacity(boolean waits) {
-            waitsForCapacity = waits;
-            return this;
-        }
-
-        /**
-         * Whether the queue was full and the request does not wait for capacity. In that case no attempt stored
-         * anything.
-         */
-        public boolean isRejectedAsFull(NodeClient.Response response) {
-            return !waitsForCapacity && response.isFull();
-        }
-
-        /** Whether the request has this body. */
-        public boolean hasBody(byte[] bytes) {
-            return Arrays.equals(body, bytes);
         }
 
         /** Extends the response timeout, for example by the {@code ?wait=} in the path. */
         public Request extendTimeout(Duration extra) {
             timeout = RESPONSE_TIMEOUT.plus(extra);
-            return this;
-        }
-
-        /** Shortens the timeout after which the next server is tried, for a request that is useless when late. */
-        public Request limitTimeout(Duration max) {
-            timeout = max.compareTo(RESPONSE_TIMEOUT) < 0 ? max : RESPONSE_TIMEOUT;
             return this;
         }
 
@@ -269,50 +285,48 @@ public final class ClusterClient {
                 throws InterruptedException {
             long deadline = System.nanoTime() + retryTimeout.toNanos();
             long backoff = INITIAL_BACKOFF_MILLIS;
+            // With a choice of servers, the first round is brief. If any timed out, a second round has the full
+            // timeout.
+            boolean brief = readOnly && servers.size() > 1 && timeout.equals(RESPONSE_TIMEOUT);
+            int minAttempts = servers.size();
             for (int attempts = 1; ; attempts++) {
-                if (session != null && sequenceHeaders.isEmpty()) {
-                    sequenceHeaders = session.next();
-                }
-                boolean last = attempts >= servers.size() && System.nanoTime() - deadline >= 0;
-                HostPort server = server();
+                boolean briefAttempt = brief && attempts <= servers.size();
+                boolean expired = System.nanoTime() - deadline >= 0;
+                ServerAddress server = server();
                 boolean responseStarted = false;
                 try {
-                    ClientResponse response = node.send(server, method, path, allHeaders(), body, timeout);
+                    ClientResponse response =
+                            node.send(server, method, path, headers, body, briefAttempt ? FAILOVER_TIMEOUT : timeout);
                     responseStarted = true;
                     if (response.status() < 300) {
-                        T read = success.read(response.withoutDeadline(READ_TIMEOUT_MILLIS));
-                        if (session != null) {
-                            session.markServed();
-                        }
-                        return read;
+                        return success.read(response.withoutDeadline(READ_TIMEOUT_MILLIS));
+                    } else if (ErrorResponses.isRedirect(response.status())) {
+                        response.close();
+                        throw CommandFailure.runtime(server + " responded to " + this + ": "
+                                        + ErrorResponses.redirect(response.status(), response.header("Location")))
+                                .outcomeUnknown(outcomeUnknown);
                     }
                     NodeClient.Response error = NodeClient.Response.of(response);
                     boolean unknown = error.isOutcomeUnknown();
-                    outcomeUnknown |= unknown;
-                    if (session != null && error.isFull()) {
-                        outcomeUnknown =
-                                false; // this response applies to all attempts with this number, including later ones
-                        session.markServed();
-                        sequenceHeaders = List.of();
-                    }
-                    // A node that is low on disk space does not check whether the number already has a response.
-                    // Another node may.
-                    boolean retryable = error.isRetryable() || (session != null && error.status() == 507);
-                    if (last
-                            || error.isSessionExpired()
-                            || isRejectedAsFull(error)
-                            || !(unknown ? idempotent : retryable)) {
+                    outcomeUnknown |= unknown && !readOnly;
+                    if ((expired && attempts >= minAttempts) || !(unknown ? idempotent : error.isRetryable())) {
                         return onError.apply(error);
                     }
                 } catch (IOException e) {
-                    outcomeUnknown |= !(e instanceof NotSentException);
+                    outcomeUnknown |= !readOnly && !(e instanceof NotSentException);
+                    if (briefAttempt
+                            && (e instanceof SocketTimeoutException
+                                    || e.getCause() instanceof SocketTimeoutException)) {
+                        minAttempts = servers.size() + attempts;
+                    }
                     String reason =
                             responseStarted ? "truncated response: " + CommandFailure.oneLine(e) : NodeClient.reason(e);
                     if (!idempotent && outcomeUnknown) {
-                        throw CommandFailure.runtime("no response from " + server + " to " + this + " (" + reason
-                                + "): it may have been applied, so check before you retry");
+                        throw CommandFailure.temporary("no response from " + server + " to " + this + " (" + reason
+                                        + "): it may have been applied, so check before you retry")
+                                .outcomeUnknown(true);
                     }
-                    if (last) {
+                    if (expired && attempts >= minAttempts) {
                         throw CommandFailure.temporary("no response from " + server + " (" + reason
                                         + "): start a node there, or set --server to the HTTP address of a "
                                         + "running node")
@@ -325,12 +339,6 @@ public final class ClusterClient {
                     backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS);
                 }
             }
-        }
-
-        private List<String> allHeaders() {
-            var all = new ArrayList<>(headers);
-            all.addAll(sequenceHeaders);
-            return all;
         }
 
         @Override

@@ -60,7 +60,7 @@ final class Contexts {
     Context read(String name) {
         Path file = file(name);
         try {
-            return Context.of(NodeClient.JSON.readTree(Files.readString(file)));
+            return Context.of(NodeClient.Mapper.JSON.readTree(Files.readString(file)));
         } catch (NoSuchFileException e) {
             String known = String.join(", ", names());
             throw CommandFailure.runtime("there is no context " + name + ": "

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.httpclient.ClientResponse;
 import io.raftqueue.internal.httpclient.ConnectionErrors;
 import io.raftqueue.internal.httpclient.ConnectionPool;
@@ -24,18 +25,25 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP client for a RaftQueue node. */
 public final class NodeClient {
-    static final ObjectMapper JSON = new ObjectMapper();
+    /** Initialized on first use, because that takes longer than sending a message. */
+    static final class Mapper {
+        static final ObjectMapper JSON = new ObjectMapper();
+
+        private Mapper() {}
+    }
+
     private static final ScheduledExecutorService TIMER = timer();
 
-    private final Map<HostPort, ConnectionPool> pools;
+    private final Map<ServerAddress, ConnectionPool> pools;
     private final Duration timeout;
-    private final @Nullable String token;
-    private final @Nullable SSLContext tls;
+    private final Supplier<@Nullable String> token;
+    private final @Nullable Supplier<SSLContext> tls;
 
     /** Creates a client without TLS or a token. */
     public NodeClient(Duration timeout) {
@@ -44,11 +52,14 @@ public final class NodeClient {
 
     /** @throws io.raftqueue.server.client.terminal.CommandFailure if the CA cannot be used */
     public NodeClient(Duration timeout, ClientCredentials login) {
-        this(new ConcurrentHashMap<>(), timeout, login.token(), login.context());
+        this(new ConcurrentHashMap<>(), timeout, login.tokens(), login.contexts());
     }
 
     private NodeClient(
-            Map<HostPort, ConnectionPool> pools, Duration timeout, @Nullable String token, @Nullable SSLContext tls) {
+            Map<ServerAddress, ConnectionPool> pools,
+            Duration timeout,
+            Supplier<@Nullable String> token,
+            @Nullable Supplier<SSLContext> tls) {
         this.pools = pools;
         this.timeout = timeout;
         this.token = token;
@@ -81,7 +92,7 @@ public final class NodeClient {
                 String body = new String(response.readAllBytes(), StandardCharsets.UTF_8);
                 // A proxy may forward a truncated upstream response as complete, even with a matching Content-Length.
                 if ((response.status() == 200 || response.status() == 201)
-                        && MediaTypes.isJson(String.valueOf(response.header("Content-Type")))
+                        && MessageJson.isJson(String.valueOf(response.header("Content-Type")))
                         && isTruncated(body)) {
                     throw new EOFException("its JSON is incomplete");
                 }
@@ -91,7 +102,7 @@ public final class NodeClient {
 
         private static boolean isTruncated(String json) {
             try {
-                return JSON.readTree(json).isMissingNode();
+                return Mapper.JSON.readTree(json).isMissingNode();
             } catch (JsonProcessingException e) {
                 return e instanceof JsonParseException; // otherwise it exceeds a parser limit
             }
@@ -100,7 +111,7 @@ public final class NodeClient {
         /** Returns the body as JSON, or a missing node if it is not JSON. */
         public JsonNode json() {
             try {
-                JsonNode parsed = JSON.readTree(body);
+                JsonNode parsed = Mapper.JSON.readTree(body);
                 return parsed == null ? MissingNode.getInstance() : parsed;
             } catch (JsonProcessingException e) {
                 return MissingNode.getInstance();
@@ -120,17 +131,12 @@ public final class NodeClient {
 
         /** Whether the request may succeed on another server, or on the same one later. */
         boolean isRetryable() {
-            return status == 408 || status == 429 || status == 503;
+            return status == 408 || status == 503 || (status == 429 && !isFull());
         }
 
         /** Whether the queue has no capacity for the request. */
-        boolean isFull() {
+        public boolean isFull() {
             return "queue-full".equals(problem());
-        }
-
-        /** Whether the cluster no longer knows the outcome of a numbered request, so that retrying is pointless. */
-        boolean isSessionExpired() {
-            return "session-over".equals(problem());
         }
 
         /** Whether the node accepts only https on this port. */
@@ -154,43 +160,55 @@ public final class NodeClient {
         }
     }
 
+    /** Returns the address of a node that is reached directly. */
+    public ServerAddress address(HostPort node) {
+        return ServerAddress.of(node, tls != null);
+    }
+
     public Response get(HostPort node, String path) throws IOException, InterruptedException {
+        return get(address(node), path);
+    }
+
+    public Response get(ServerAddress node, String path) throws IOException, InterruptedException {
         return exchange(node, "GET", path, "");
     }
 
     /** Sends a GET and returns one response header. */
     public Optional<String> header(HostPort node, String path, String name) throws IOException, InterruptedException {
-        try (ClientResponse response = send(node, "GET", path, List.of(), new byte[0], timeout)) {
+        try (ClientResponse response = send(address(node), "GET", path, List.of(), new byte[0], timeout)) {
             return Optional.ofNullable(response.header(name));
         }
     }
 
     public Response post(HostPort node, String path, String body) throws IOException, InterruptedException {
-        return exchange(node, "POST", path, body);
+        return exchange(address(node), "POST", path, body);
     }
 
     public Response delete(HostPort node, String path) throws IOException, InterruptedException {
-        return exchange(node, "DELETE", path, "");
+        return exchange(address(node), "DELETE", path, "");
     }
 
-    private Response exchange(HostPort node, String method, String path, String body)
+    private Response exchange(ServerAddress node, String method, String path, String body)
             throws IOException, InterruptedException {
         return Response.of(send(node, method, path, List.of(), body.getBytes(StandardCharsets.UTF_8), timeout));
     }
 
     /** Sends any request, with the token. The timeout also covers reading the response, which the caller must close. */
     public ClientResponse send(
-            HostPort node, String method, String path, List<String> extraHeaders, byte[] body, Duration requestTimeout)
+            ServerAddress node,
+            String method,
+            String path,
+            List<String> extraHeaders,
+            byte[] body,
+            Duration requestTimeout)
             throws IOException, InterruptedException {
         var headers = new ArrayList<>(extraHeaders);
-        if (token != null) {
-            headers.addAll(List.of("Authorization", "Bearer " + token));
+        String bearer = token.get();
+        if (bearer != null) {
+            headers.addAll(List.of("Authorization", "Bearer " + bearer));
         }
         try {
-            return pools.computeIfAbsent(
-                            node,
-                            server -> new ConnectionPool(
-                                    ServerAddress.of(server, tls != null), tls == null ? null : () -> tls, TIMER))
+            return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
                     .sendWithin(new HttpRequest(method, path, headers, body), requestTimeout.toMillis());
         } catch (IOException e) {
             if (Thread.interrupted()) {

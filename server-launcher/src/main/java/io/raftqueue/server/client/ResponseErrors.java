@@ -1,21 +1,18 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.server.client.terminal.CommandFailure;
 
 /** Turns an error response into a one-line message with the cause and the remedy. */
 final class ResponseErrors {
     private ResponseErrors() {}
 
-    static CommandFailure of(HostPort server, String request, boolean idempotent, NodeClient.Response response) {
+    static CommandFailure of(ServerAddress server, String request, boolean idempotent, NodeClient.Response response) {
         String detail = response.detail().replaceAll("\\s*\\R\\s*", " ");
         if (response.requiresHttps()) {
             return CommandFailure.runtime(
                     server + " requires https: add --ca=FILE with the cluster's ca.pem, and --token-file=FILE if it "
                             + "requires tokens");
-        }
-        if (response.isSessionExpired()) { // the detail is meant for clients that number their own requests
-            return CommandFailure.runtime("the cluster no longer knows the outcome of " + request);
         }
         if (response.problem() == null) {
             String prefix = server + " responded to " + request + " with " + detail;
@@ -26,9 +23,7 @@ final class ResponseErrors {
             return temporary ? CommandFailure.temporary(line) : CommandFailure.runtime(line);
         }
         return switch (response.status()) {
-            case 401, 403 ->
-                CommandFailure.runtime(
-                        detail + "; pass the token with --token-file=FILE or in " + ClientCredentials.TOKEN);
+            case 401, 403 -> CommandFailure.runtime(detail + ClientCredentials.REMEDY);
             case 404 -> CommandFailure.notFound(detail);
             case 408, 429, 500, 503, 504, 507 -> CommandFailure.temporary(detail + remedy(response));
             default -> CommandFailure.runtime(detail + remedy(response));
@@ -45,14 +40,6 @@ final class ResponseErrors {
     }
 
     private static String remedy(NodeClient.Response response) {
-        return switch (String.valueOf(response.problem())) {
-            // Also returned for too many queues or idempotency keys, where the detail already has the remedy.
-            case "queue-full" ->
-                response.detail().contains(" is full: ")
-                        ? "; consume messages, or use \"queue set\" to raise maxMessages or maxBytes"
-                        : "";
-            case "outcome-unknown" -> "; check before you retry";
-            default -> "";
-        };
+        return "outcome-unknown".equals(response.problem()) ? "; check before you retry" : "";
     }
 }

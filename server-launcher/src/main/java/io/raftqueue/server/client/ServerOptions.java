@@ -1,11 +1,9 @@
 package io.raftqueue.server.client;
 
-import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.internal.text.HostPort.Use;
+import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +26,8 @@ public final class ServerOptions {
     @Option(
             names = "--server",
             paramLabel = "HOST:PORT,...",
-            description = "HTTP addresses of the nodes, tried in order with failover. Default: " + DEFAULT_SERVER + ".")
+            description = "HTTP addresses of the nodes, tried in order with failover, or a URL such as "
+                    + "https://example.com/queue. Default: " + DEFAULT_SERVER + ".")
     private @Nullable String server;
 
     @Option(
@@ -94,14 +93,12 @@ public final class ServerOptions {
     public ClusterClient connect(@Nullable String address) {
         Context all = resolve(address);
         String addresses = all.server() == null ? DEFAULT_SERVER : all.server();
-        boolean https = addresses.contains("https://");
-        var servers = new ArrayList<HostPort>();
-        for (String entry : List.of(addresses.split("\\s*[,;]\\s*|\\s+"))) {
-            String bare = entry.replaceFirst("^https?://", "").replaceFirst("/$", "");
-            HostPort parsed = OptionValue.address(address == null ? "--server" : "HOST:PORT", bare, Use.CONNECT);
-            if (!servers.contains(parsed)) {
-                servers.add(parsed);
-            }
+        ServerAddresses servers;
+        try {
+            servers = ServerAddresses.parseOption(
+                    address == null ? "--server" : "HOST:PORT", addresses, all.ca() != null);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.runtime(String.valueOf(e.getMessage()));
         }
         var login = new ClientCredentials.Flags();
         login.ca = all.ca();
@@ -109,7 +106,7 @@ public final class ServerOptions {
         String token = all.token();
         ClientCredentials read = login.read(token == null ? Map.of() : Map.of(ClientCredentials.TOKEN, token), null);
         return new ClusterClient(
-                List.copyOf(servers), new ClientCredentials(read.ca(), read.token(), https || read.ca() != null));
+                servers.all(), new ClientCredentials(read.ca(), read.token(), read.tokenFile(), servers.https()));
     }
 
     /**

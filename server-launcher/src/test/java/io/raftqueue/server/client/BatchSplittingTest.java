@@ -30,15 +30,15 @@ class BatchSplittingTest extends ProxiedNodeFixture {
                 drain,
                 drain,
                 drain,
-                request -> proxyResponse(404, "enough"));
+                ProxiedNodeFixture::forbid);
         for (int i = 0; i < 40; i++) {
-            injectFaults(containing(":batch"), drain);
+            injectFaults(sending(), drain);
         }
     }
 
     @Test
     void keyedSendSplitsBatchAfterLostResponse() {
-        injectFaults(containing(":batch"), ProxiedNodeFixture::dropResponse);
+        injectFaults(sending(), ProxiedNodeFixture::dropResponse);
         limitQueue();
 
         CommandRun sent = runWithStdin(numbers(20), "send", name, "--key=k");

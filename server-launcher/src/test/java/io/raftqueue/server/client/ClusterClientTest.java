@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -45,7 +46,11 @@ class ClusterClientTest {
     }
 
     private static ClusterClient client(HostPort... servers) {
-        return new ClusterClient(Arrays.asList(servers), ClientCredentials.NONE);
+        return new ClusterClient(
+                Arrays.stream(servers)
+                        .map(server -> ServerAddress.of(server, false))
+                        .toList(),
+                ClientCredentials.NONE);
     }
 
     @Test
@@ -91,6 +96,25 @@ class ClusterClientTest {
 
         client(closing, healthy).post("/queues/orders/messages").idempotent().json();
         assertThat(second).hasValue(1);
+    }
+
+    /** A slow cluster is not a frozen one. */
+    @Test
+    void readIsRetriedWithFullTimeoutIfNoServerRespondsPromptly() throws Exception {
+        var attempts = new AtomicInteger();
+        HostPort slow = server(new AtomicInteger(), 200, "{}");
+        servers.get(0).createContext("/slow", exchange -> {
+            if (attempts.incrementAndGet() > 1) { // the first attempt never gets a response
+                exchange.sendResponseHeaders(204, -1);
+                exchange.close();
+            }
+        });
+
+        assertThat(client(slow, server(new AtomicInteger(), 503, ""))
+                        .get("/slow")
+                        .execute()
+                        .status())
+                .isEqualTo(204);
     }
 
     @Test

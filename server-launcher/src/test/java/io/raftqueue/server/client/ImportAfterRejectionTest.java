@@ -9,7 +9,7 @@ class ImportAfterRejectionTest extends ProxiedNodeFixture {
     @Test
     void otherLinesAreNotDuplicated() {
         for (int halvings = 0; halvings <= 6; halvings++) {
-            injectFaults(containing("\"payload\":1000000"), request -> proxyResponse(413, "too large"));
+            injectFaults(containing("1000000"), request -> proxyResponse(413, "too large"));
         }
         runWithStdin(numbers(80), "import", "--to=" + name);
         assertThat(stored().size()).isEqualTo(79);

@@ -8,19 +8,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that an import reports accurately what it stored. */
 class ImportReportTest extends ProxiedNodeFixture {
-    private static final String SESSION_EXPIRED =
-            "{\"type\":\"urn:raftqueue:may-have-been-applied:session-over\",\"detail\":\"start a new session\"}";
-
     private String line(String state, String payload) {
         return "{\"queue\":\"" + name + "\",\"state\":\"" + state + "\",\"id\":\"1\"," + payload + "}";
     }
 
     @Test
     void batchWithUnknownOutcomeIsReported() {
-        injectFaults(
-                containing("1000001"),
-                ProxiedNodeFixture::dropResponse,
-                request -> proxyResponse(410, SESSION_EXPIRED));
+        injectFaults(containing("1000001"), ProxiedNodeFixture::dropResponse, ProxiedNodeFixture::tooLarge);
 
         CommandRun imported = runWithStdin(numbers(3), "import", "--to=" + name);
 
@@ -31,7 +25,7 @@ class ImportReportTest extends ProxiedNodeFixture {
     /** With --again, an import leaves no keys that a later run could find. */
     @Test
     void againWarnsThatRerunDuplicates() {
-        injectFaults(containing("1001000"), request -> proxyResponse(404, "ends the first run"));
+        injectFaults(containing("1001000"), ProxiedNodeFixture::forbid);
 
         CommandRun first = runWithStdin(numbers(1_001), "import", "--to=" + name, "--again");
         assertThat(first.err()).contains("1000 messages are known to be stored: a repeated import stores them again");

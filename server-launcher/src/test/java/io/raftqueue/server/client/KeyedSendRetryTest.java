@@ -11,7 +11,7 @@ class KeyedSendRetryTest extends ProxiedNodeFixture {
     @Test
     void messageIsStoredOnceWithoutDeduplicationWindow() {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        injectFaults(containing(":batch"), ProxiedNodeFixture::dropResponse);
+        injectFaults(sending(), ProxiedNodeFixture::dropResponse);
 
         CommandRun sent = run("send", name, "7", "--key=k");
 
@@ -21,7 +21,7 @@ class KeyedSendRetryTest extends ProxiedNodeFixture {
     @Test
     void linesAreStoredOnceWithoutDeduplicationWindow() {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
-        injectFaults(containing(":batch"), ProxiedNodeFixture::dropResponse);
+        injectFaults(sending(), ProxiedNodeFixture::dropResponse);
 
         CommandRun sent = runWithStdin(numbers(3), "send", name, "--key=k");
 

@@ -6,9 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.server.client.messages.Outgoing;
+import io.raftqueue.server.client.messages.QueueClient;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -18,6 +26,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -26,6 +36,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -46,6 +57,7 @@ public abstract class ProxiedNodeFixture {
     private record PlannedFault(Predicate<String> request, Fault fault) {}
 
     private final List<PlannedFault> planned = new CopyOnWriteArrayList<>();
+    private volatile Fault usual = ProxiedNodeFixture::forward;
     private ServerSocket proxy;
 
     /** Takes a complete request, and returns the bytes that the client receives before the connection closes. */
@@ -81,21 +93,39 @@ public abstract class ProxiedNodeFixture {
 
     private void serve() {
         while (!proxy.isClosed()) {
-            try (Socket client = proxy.accept()) {
-                String request = request(new BufferedInputStream(client.getInputStream()));
-                Fault fault = ProxiedNodeFixture::forward;
-                for (PlannedFault candidate : planned) {
-                    if (candidate.request().test(request)) {
-                        planned.remove(candidate);
-                        fault = candidate.fault();
-                        break;
-                    }
-                }
-                client.getOutputStream().write(fault.respond(request).getBytes(ISO_8859_1));
-            } catch (Exception e) {
-                // the client sees the connection close
+            try {
+                Socket client = proxy.accept();
+                var thread = new Thread(() -> respond(client), "proxy connection"); // a long poll must not block others
+                thread.setDaemon(true);
+                thread.start();
+            } catch (IOException e) {
+                // the proxy was closed
             }
         }
+    }
+
+    private void respond(Socket connection) {
+        try (Socket client = connection) {
+            String request = request(new BufferedInputStream(client.getInputStream()));
+            client.getOutputStream().write(faultFor(request).respond(request).getBytes(ISO_8859_1));
+        } catch (Exception e) {
+            // the client sees the connection close
+        }
+    }
+
+    private synchronized Fault faultFor(String request) {
+        for (PlannedFault candidate : planned) {
+            if (candidate.request().test(request)) {
+                planned.remove(candidate);
+                return candidate.fault();
+            }
+        }
+        return usual;
+    }
+
+    /** Applies this fault to all requests for which no other is planned. */
+    void onEveryRequest(Fault fault) {
+        usual = fault;
     }
 
     private static String request(InputStream in) throws IOException {
@@ -122,6 +152,40 @@ public abstract class ProxiedNodeFixture {
     /** Matches requests that contain the text. */
     static Predicate<String> containing(String text) {
         return request -> request.contains(text);
+    }
+
+    /** Matches the Java client's requests that have a command of one of these types. */
+    static Predicate<String> applying(Class<?>... types) {
+        return request -> commands(request).stream()
+                .anyMatch(command -> Arrays.stream(types).anyMatch(type -> type.isInstance(command)));
+    }
+
+    static Predicate<String> sending() {
+        return applying(Command.Send.class, Command.SendAll.class, SendingCommand.SendEach.class);
+    }
+
+    private static List<Command> commands(String request) {
+        ClientRequest.Apply apply = apply(request);
+        return apply == null ? List.of() : apply.batch().commands();
+    }
+
+    /** Returns null unless this is a Java client's request with commands. */
+    static ClientRequest.@Nullable Apply apply(String request) {
+        if (!request.startsWith("POST /client ")) {
+            return null;
+        }
+        byte[] body = request.substring(request.indexOf("\r\n\r\n") + 4).getBytes(ISO_8859_1);
+        return ClientRequest.decode(body) instanceof ClientRequest.Apply apply ? apply : null;
+    }
+
+    /** Returns a rejection that the client does not retry. */
+    static String forbid(String request) {
+        return proxyResponse(403, "forbidden");
+    }
+
+    /** Returns the one rejection that also ends the retries of a request whose outcome is unknown. */
+    static String tooLarge(String request) {
+        return proxyResponse(413, "too large");
     }
 
     static String forward(String request) throws IOException {
@@ -161,6 +225,16 @@ public abstract class ProxiedNodeFixture {
 
     protected HostPort address() {
         return new HostPort("127.0.0.1", proxy.getLocalPort());
+    }
+
+    QueueClient connect(Duration timeout) throws InterruptedException {
+        var cluster = new ClusterClient(List.of(ServerAddress.of(address(), false)), ClientCredentials.NONE);
+        return QueueClient.open(cluster, timeout);
+    }
+
+    static Outgoing outgoing(String json) {
+        var message = new EncodedMessage(0, json.getBytes(UTF_8), "application/json", Map.of(), Instant.EPOCH, null);
+        return new Outgoing(message, SendOptions.none());
     }
 
     CommandRun run(String... arguments) {

@@ -12,10 +12,7 @@ class RepeatedImportTest extends ProxiedNodeFixture {
      */
     @Test
     void rerunAfterSplitBatchStoresNoDuplicates() {
-        injectFaults(
-                containing("1000079"),
-                request -> proxyResponse(413, "too large"),
-                request -> proxyResponse(404, "ends the first run"));
+        injectFaults(containing("1000079"), request -> proxyResponse(413, "too large"), ProxiedNodeFixture::forbid);
         runWithStdin(numbers(80), "import", "--to=" + name);
         assertThat(stored().size()).isEqualTo(40);
 

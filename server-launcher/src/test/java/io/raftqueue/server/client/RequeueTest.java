@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.Settlement;
+import io.raftqueue.internal.queue.DeliveryCommand;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -28,7 +29,7 @@ class RequeueTest extends ProxiedNodeFixture {
     void allInitialDeadLettersAreRequeued() throws InterruptedException {
         queue.sendAll(numbers(1_100));
         rejectReady();
-        injectFaults(containing(":requeue"), request -> {
+        injectFaults(applying(DeliveryCommand.Requeue.class), request -> {
             String response = forward(request);
             reject(10);
             return response;
@@ -51,7 +52,7 @@ class RequeueTest extends ProxiedNodeFixture {
             rejectReady();
             return response;
         };
-        injectFaults(containing(":requeue"), allFail, allFail, allFail, allFail);
+        injectFaults(applying(DeliveryCommand.Requeue.class), allFail, allFail, allFail, allFail);
 
         CommandRun requeued = run("requeue", name);
 
@@ -63,7 +64,7 @@ class RequeueTest extends ProxiedNodeFixture {
     void reportsProgressOnFailure() throws InterruptedException {
         queue.sendAll(numbers(1_001));
         rejectReady();
-        injectFaults(containing(":requeue"), ProxiedNodeFixture::forward, request -> proxyResponse(404, "gone"));
+        injectFaults(applying(DeliveryCommand.Requeue.class), ProxiedNodeFixture::forward, ProxiedNodeFixture::forbid);
         CommandRun requeued = run("requeue", name);
         assertThat(requeued.code()).isEqualTo(1);
         assertThat(requeued.err()).startsWith("1000 messages were requeued");

@@ -1,24 +1,152 @@
 package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands with TLS and tokens, configured by the environment and by a saved context. */
 class SecureCommandsTest {
+    /** Appends the message id to its first file, and runs until its second exists. */
+    private static final String RUN_UNTIL_DONE = "echo $MESSAGE_ID >> \"$0\"; until [ -e \"$1\" ]; do sleep 0.1; done";
+
     @TempDir
     Path directory;
+
+    /** The documented rotation: add a token, give it to the clients, revoke the old one. */
+    @Test
+    @Timeout(120)
+    void workRereadsItsTokenFile() throws Exception {
+        Path access = directory.resolve("access.txt");
+        Path token = directory.resolve("shop.token");
+        Path runs = directory.resolve("runs");
+        Path done = directory.resolve("done");
+        String old = AccessFile.addToken(access, "old", List.of("receive", "orders"));
+        Files.writeString(token, old);
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http = HttpAdapter.builder(node)
+                        .address("127.0.0.1:0")
+                        .access(access)
+                        .start()) {
+            Map<String, String> environment = Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address());
+            node.queue("orders", String.class).sendAll(List.of("a", "b"));
+            var work = CompletableFuture.supplyAsync(() -> CommandRun.queue(
+                    environment,
+                    "work",
+                    "orders",
+                    "--token-file=" + token,
+                    "--until-empty",
+                    "--",
+                    "sh",
+                    "-c",
+                    RUN_UNTIL_DONE,
+                    runs.toString(),
+                    done.toString()));
+            try {
+                await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(runs));
+                Path next = directory.resolve("access.new");
+                String fresh = AccessFile.addToken(next, "new", List.of("receive", "orders"));
+                Files.move(next, access, StandardCopyOption.ATOMIC_MOVE);
+                Files.writeString(token, fresh);
+                var revoked = new NodeClient(Duration.ofSeconds(30), new ClientCredentials(null, old));
+                HostPort address = HostPort.parse(http.address(), HostPort.Use.CONNECT);
+                await().atMost(Duration.ofSeconds(60))
+                        .until(() -> revoked.get(address, "/queues").status() == 401);
+            } finally {
+                Files.createFile(done);
+            }
+
+            assertThat(work.get().code()).as(work.get().err()).isZero();
+            assertThat(Files.readAllLines(runs)).containsExactly("1", "2");
+            assertThat(node.queueStats("orders").acked()).isEqualTo(2);
+        }
+    }
+
+    /** The node restarts with a certificate from another CA while a command runs. */
+    @Test
+    @Timeout(120)
+    void workRereadsItsCaFile() throws Exception {
+        for (String name : List.of("old", "new")) {
+            CertificateDirectory.open(directory.resolve(name), name, Instant.now())
+                    .issue("node01", List.of(new Host("127.0.0.1")), Instant.now());
+        }
+        Path ca = directory.resolve("old/ca.pem");
+        Path runs = directory.resolve("runs");
+        Path done = directory.resolve("done");
+        try (RaftNode node = RaftNode.temporary()) {
+            node.queue("orders", String.class).sendAll(List.of("a", "b"));
+            CompletableFuture<CommandRun> work;
+            String address;
+            try (HttpAdapter http = https(node, "127.0.0.1:0", "old")) {
+                address = http.address();
+                var environment =
+                        Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", address, "RAFTQUEUE_CA", ca.toString());
+                work = CompletableFuture.supplyAsync(() -> CommandRun.queue(
+                        environment,
+                        "work",
+                        "orders",
+                        "--until-empty",
+                        "--",
+                        "sh",
+                        "-c",
+                        RUN_UNTIL_DONE,
+                        runs.toString(),
+                        done.toString()));
+                await().atMost(Duration.ofSeconds(60)).until(() -> Files.exists(runs));
+            } finally {
+                Files.copy(directory.resolve("new/ca.pem"), ca, StandardCopyOption.REPLACE_EXISTING);
+                Files.createFile(done);
+            }
+
+            try (HttpAdapter unused = https(node, address, "new")) {
+                assertThat(work.get().code()).as(work.get().err()).isZero();
+            }
+            assertThat(Files.readAllLines(runs)).containsExactly("1", "2");
+        }
+    }
+
+    private HttpAdapter https(RaftNode node, String address, String certificates) {
+        return HttpAdapter.builder(node)
+                .address(address)
+                .tls(Tls.pem(directory.resolve(certificates).resolve("node01.pem")))
+                .start();
+    }
+
+    @Test
+    @Timeout(60)
+    void workFailsWithoutReceiveRole() throws Exception {
+        Path access = directory.resolve("access.txt");
+        String token = AccessFile.addToken(access, "viewer", List.of("browse", "orders"));
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http = HttpAdapter.builder(node)
+                        .address("127.0.0.1:0")
+                        .access(access)
+                        .start()) {
+            Map<String, String> environment =
+                    Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", token);
+
+            assertThat(CommandRun.queue(environment, "work", "orders", "--", "true")
+                            .code())
+                    .isEqualTo(1);
+        }
+    }
 
     @Test
     void clientIsLimitedToItsTokenRoles() throws Exception {
@@ -41,7 +169,8 @@ class SecureCommandsTest {
             assertThat(CommandRun.queue(environment, "send", "orders", "hi").out())
                     .contains("{\"id\":\"1\"}");
             assertThat(CommandRun.queue(environment, "send", "mails", "hi").err())
-                    .contains("client shop", "pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
+                    .contains(
+                            "role send for queue mails", "pass the token with --token-file=FILE or in RAFTQUEUE_TOKEN");
 
             assertThat(CommandRun.queue(environment, "context", "save", "shop").code())
                     .isZero();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class SendLinesTest extends ProxiedNodeFixture {
     @Test
     void headersCountTowardsBatchSize() {
-        injectFaults(containing(":batch"), request -> proxyResponse(404, ""));
+        injectFaults(sending(), ProxiedNodeFixture::forbid);
         CommandRun sent = runWithStdin(numbers(1_000), "send", name, "--header=h=" + "x".repeat(20_000));
         assertThat(sent.err()).startsWith("lines 1 to 419 were not sent");
     }

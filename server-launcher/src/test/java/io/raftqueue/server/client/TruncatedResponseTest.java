@@ -2,6 +2,7 @@ package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.queue.DeliveryCommand;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,7 +20,7 @@ class TruncatedResponseTest extends ProxiedNodeFixture {
     @ParameterizedTest
     @ValueSource(ints = {0, 9})
     void sendDoesNotReportAcceptedLinesAsUnsent(int length) {
-        injectFaults(containing(":batch"), truncateResponseTo(length));
+        injectFaults(sending(), truncateResponseTo(length));
 
         CommandRun sent = runWithStdin(numbers(3), "send", name);
 
@@ -32,7 +33,7 @@ class TruncatedResponseTest extends ProxiedNodeFixture {
     void requeueDoesNotReportEmptyResult(int length) throws InterruptedException {
         queue.send("a");
         queue.lease().reject("no");
-        injectFaults(containing(":requeue"), truncateResponseTo(length));
+        injectFaults(applying(DeliveryCommand.Requeue.class), truncateResponseTo(length));
 
         CommandRun requeued = run("requeue", name);
 

@@ -159,6 +159,8 @@ public final class SendJson {
     }
 
     /**
+     * Parses one message from valid, compact JSON.
+     *
      * @param number the position of this message, for error messages
      */
     public static Outgoing parseOutgoing(int number, byte[] json, boolean toQueue) throws IOException {

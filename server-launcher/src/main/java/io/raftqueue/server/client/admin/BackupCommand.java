@@ -78,7 +78,7 @@ public final class BackupCommand implements Callable<Integer> {
             throw CommandFailure.usage("--keep=" + keep
                     + (named ? " needs a directory for timestamped backups" : " is invalid: use 1 or more"));
         }
-        ClusterClient client = options.connect();
+        ClusterClient client = options.connect().skipUnresponsive();
         if (destination.equals("-")) {
             toStdout(client);
             return 0;

@@ -84,7 +84,8 @@ public final class MembersCommand implements Callable<Integer> {
             @Mixin ServerOptions serverOptions)
             throws InterruptedException {
         HostPort raft = OptionValue.address("HOST:PORT", address, HostPort.Use.CONNECT);
-        ClusterClient.Request join = serverOptions.connect().post("/join").idempotent();
+        ClusterClient.Request join =
+                serverOptions.connect().skipUnresponsive().post("/join").idempotent();
         NodeClient.Response response = join.body(JsonNodeFactory.instance
                         .objectNode()
                         .put("id", id)
@@ -115,6 +116,7 @@ public final class MembersCommand implements Callable<Integer> {
             throws InterruptedException {
         var unused = serverOptions
                 .connect()
+                .skipUnresponsive()
                 .delete(path(id) + (force ? "?force=true" : ""))
                 .idempotent()
                 .json();
@@ -129,7 +131,7 @@ public final class MembersCommand implements Callable<Integer> {
             @Parameters(paramLabel = "ID", description = "The new leader.") String id,
             @Mixin ServerOptions serverOptions)
             throws InterruptedException {
-        ClusterClient client = serverOptions.connect();
+        ClusterClient client = serverOptions.connect().skipUnresponsive();
         String path = path(id) + "/lead";
         for (String previousLeader = ""; ; ) {
             JsonNode members = client.get(MEMBERS).json();

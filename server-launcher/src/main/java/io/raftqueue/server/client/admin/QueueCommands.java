@@ -5,12 +5,11 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.RequestSession;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
-import io.raftqueue.server.client.messages.HeldLeases;
-import io.raftqueue.server.client.messages.Payload;
-import io.raftqueue.server.client.messages.ReceivedMessage;
+import io.raftqueue.server.client.messages.BatchReader;
+import io.raftqueue.server.client.messages.Leased;
+import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
@@ -19,6 +18,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,9 +30,11 @@ import picocli.CommandLine.Parameters;
 public final class QueueCommands {
     private static final String EXIT_CODES = "Exit codes: 0 on success; 1 on failure; 2 on a usage error;";
 
-    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-
     private QueueCommands() {}
+
+    private static QueueClient open(ServerOptions server) throws InterruptedException {
+        return QueueClient.open(server.connect().retryingFor(QueueClient.RETRY_TIMEOUT), QueueClient.RETRY_TIMEOUT);
+    }
 
     private static void print(Output out, String done, String name, long number) {
         var json = JsonNodeFactory.instance.objectNode().put(name, number);
@@ -120,7 +123,8 @@ public final class QueueCommands {
             }
             ClusterClient client = server.connect();
             if (!json.isEmpty()) {
-                var unused = client.put(ClusterClient.queue(queue))
+                var unused = client.skipUnresponsive()
+                        .put(ClusterClient.queue(queue))
                         .body(json.toString())
                         .json();
             }
@@ -161,13 +165,16 @@ public final class QueueCommands {
                 throw CommandFailure.usage(
                         id + " is not a valid message id: \"queue dead " + queue + "\" lists the ids");
             }
-            ClusterClient client = server.connect().retryingFor(RETRY_TIMEOUT);
-            var session = new RequestSession();
+            ClusterClient.checkQueue(queue);
+            try (QueueClient client = open(server)) {
+                return requeue(client);
+            }
+        }
+
+        private int requeue(QueueClient client) throws InterruptedException {
             // Messages that fail again are dead-lettered again and requeued first, so without a bound this might never
             // end.
-            long atStart = id != null
-                    ? 1
-                    : client.get(ClusterClient.queue(queue)).json().path("dead").asLong();
+            long atStart = client.counts(queue).dead();
             long total = 0;
             long batch;
             do {
@@ -177,12 +184,7 @@ public final class QueueCommands {
                             + "be dead-lettered: run \"queue set " + queue + " paused=true\" first, then retry");
                 }
                 try {
-                    batch = client.post(ClusterClient.queue(queue) + "/messages:requeue?"
-                                    + (id == null ? "max=" + BATCH_SIZE : "id=" + id))
-                            .inSession(session)
-                            .json()
-                            .path("requeued")
-                            .asLong();
+                    batch = client.requeue(queue, id, BATCH_SIZE);
                 } catch (CommandFailure e) {
                     throw partialFailure(e, total);
                 }
@@ -193,8 +195,7 @@ public final class QueueCommands {
         }
 
         private static CommandFailure partialFailure(CommandFailure cause, long done) {
-            // "No such queue" applies to all attempts with this number.
-            boolean outcomeUnknown = cause.isOutcomeUnknown() && cause.exitCode() != CommandFailure.NOT_FOUND;
+            boolean outcomeUnknown = cause.isOutcomeUnknown();
             if (done == 0 && !outcomeUnknown) {
                 return cause;
             }
@@ -209,7 +210,9 @@ public final class QueueCommands {
     @Command(
             name = "purge",
             customSynopsis = "queue purge QUEUE [--dead] [--yes] [OPTIONS]",
-            description = "Delete all ready and delayed messages. Leased messages are kept.",
+            description =
+                    "Delete all ready, delayed and leased messages. A consumer can finish a leased message, but it is "
+                            + "not redelivered, and the result does not count it. Dead letters are kept.",
             footer = {"", EXIT_CODES, "3 if there was nothing to delete."})
     public static final class Purge extends SingleQueueCommand {
         @Option(names = "--dead", description = "Delete the dead letters instead.")
@@ -223,18 +226,17 @@ public final class QueueCommands {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            ClusterClient client = server.connect();
-            JsonNode stats = client.get(ClusterClient.queue(queue)).json();
-            long count = dead
-                    ? stats.path("dead").asLong()
-                    : stats.path("depth").asLong() + stats.path("delayed").asLong();
-            if (count > 0) {
-                question.confirm("remove " + count + (dead ? " dead" : "") + " messages from " + queue + "?");
+            ClusterClient.checkQueue(queue);
+            long purged = 0;
+            try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT)) {
+                QueueClient.Counts counts = client.counts(queue);
+                long count = dead ? counts.dead() : counts.ready() + counts.delayed() + counts.leased();
+                if (count > 0 || question.isAnswered()) { // messages that arrive after the count need a yes too
+                    question.confirm("remove " + count + (dead ? " dead" : "") + " messages from " + queue
+                            + (dead || counts.leased() == 0 ? "" : ", " + counts.leased() + " of them leased") + "?");
+                    purged = client.purge(queue, dead);
+                }
             }
-            long purged = client.delete(ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : ""))
-                    .json()
-                    .path("purged")
-                    .asLong();
             print(server.output(), "messages removed", "purged", purged);
             return purged == 0 ? CommandFailure.NOT_FOUND : 0;
         }
@@ -292,6 +294,11 @@ public final class QueueCommands {
         @Mixin
         private final ServerOptions server = new ServerOptions();
 
+        private long moved;
+
+        /** The number of messages that may or may not have been moved. */
+        private long unknown;
+
         @Override
         public @Nullable Integer call() throws InterruptedException {
             if (from.equals(to)) {
@@ -299,50 +306,67 @@ public final class QueueCommands {
                         "source and destination are both " + from + ": specify a different destination");
             }
             SingleQueueCommand.checkMax(max, 1);
-            var leases = new HeldLeases(server.connect(), from, HeldLeases.DEFAULT_LEASE, RETRY_TIMEOUT);
-            leases.exitOnSignal();
+            ClusterClient.checkQueue(from);
+            ClusterClient.checkName(to);
             var progress = new Progress("messages");
-            long moved = 0;
-            while (moved < max) {
-                List<ReceivedMessage> batch = List.of();
-                int done = 0;
+            try (QueueClient client = open(server);
+                    BatchReader reader = BatchReader.open(client, from)) {
                 try {
-                    batch = leases.leaseInOrder((int) Math.min(BATCH_SIZE, max - moved));
-                    if (batch.isEmpty()) {
-                        break;
-                    }
-                    while (done < batch.size() && leases.signalExitCode() == 0) {
-                        moved += leases.settle(batch.get(done), "ack", sends(batch.get(done))) ? 1 : 0;
-                        done++;
+                    while (moved < max && moveBatch(client, reader)) {
                         progress.update(moved);
                     }
-                } catch (CommandFailure e) {
-                    progress.clear();
-                    if (moved == 0 && batch.isEmpty()) {
-                        throw e; // keeps its exit code, such as the one for a missing queue
-                    }
-                    String count = moved + (e.isOutcomeUnknown() && !batch.isEmpty() ? " or " + (moved + 1) : "");
-                    throw CommandFailure.runtime(
-                            count + " messages were moved, the rest remain: " + CommandFailure.oneLine(e));
                 } finally {
-                    leases.release(batch.subList(done, batch.size()));
+                    progress.clear();
                 }
+                print(server.output(), "messages moved", "moved", moved);
+                return reader.signalExitCode() != 0
+                        ? reader.signalExitCode()
+                        : moved == 0 ? CommandFailure.NOT_FOUND : 0;
             }
-            progress.clear();
-            print(server.output(), "messages moved", "moved", moved);
-            return leases.signalExitCode() != 0 ? leases.signalExitCode() : moved == 0 ? CommandFailure.NOT_FOUND : 0;
         }
 
-        private String sends(ReceivedMessage message) {
-            var json = new StringBuilder("{\"sends\":[{\"queue\":").append(Payload.quoted(to));
-            for (String field : List.of("contentType", "group", "headers", "payloadBase64")) {
-                if (message.fields().has(field)) {
-                    json.append(",\"" + field + "\":").append(message.fields().get(field));
+        /** Returns false if there was nothing to move. */
+        private boolean moveBatch(QueueClient client, BatchReader reader) throws InterruptedException {
+            var remaining = new ArrayList<Leased>();
+            try {
+                remaining.addAll(reader.next((int) Math.min(BATCH_SIZE, max - moved), Duration.ZERO));
+                boolean any = !remaining.isEmpty();
+                while (!remaining.isEmpty() && reader.signalExitCode() == 0) {
+                    await(client.move(from, List.copyOf(remaining), to), remaining);
+                }
+                return any;
+            } catch (CommandFailure e) {
+                if (moved == 0 && remaining.isEmpty()) {
+                    throw e; // keeps its exit code, such as the one for a missing queue
+                }
+                String count = moved + (unknown == 0 ? "" : (unknown == 1 ? " or " : " to ") + (moved + unknown));
+                throw CommandFailure.runtime(
+                        count + " messages were moved, the rest remain: " + CommandFailure.oneLine(e));
+            } finally {
+                reader.release(remaining);
+            }
+        }
+
+        /** Waits for all moves, removes the completed ones from {@code remaining}, and throws the first failure. */
+        private void await(List<CompletableFuture<Boolean>> moves, List<Leased> remaining) {
+            CommandFailure first = null;
+            int failed = 0;
+            for (CompletableFuture<Boolean> move : moves) {
+                try {
+                    moved += move.join() ? 1 : 0;
+                    remaining.remove(failed);
+                } catch (CompletionException e) {
+                    if (!(e.getCause() instanceof CommandFailure failure)) {
+                        throw e;
+                    }
+                    failed++;
+                    unknown += failure.isOutcomeUnknown() ? 1 : 0;
+                    first = first == null ? failure : first;
                 }
             }
-            return json.append(message.payload() == null ? "" : ",\"payload\":" + message.payload())
-                    .append("}]}")
-                    .toString();
+            if (first != null) {
+                throw first;
+            }
         }
     }
 }

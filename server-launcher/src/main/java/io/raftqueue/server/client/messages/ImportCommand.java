@@ -1,10 +1,12 @@
 package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
 import io.raftqueue.server.client.terminal.Signals;
@@ -56,7 +58,7 @@ public final class ImportCommand implements Callable<Integer> {
     /** Smaller batches skip the probe for known keys, and give each message its own key. */
     private static final int MIN_PROBED_BATCH = 32;
     /** Longer than the deduplication window, because the key table may be full. */
-    private static final long RETRY_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(11);
+    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(11);
     /**
      * How long to wait for capacity before splitting a batch. Split batches use one key per message, so this limits
      * keys to 500 per second.
@@ -95,7 +97,8 @@ public final class ImportCommand implements Callable<Integer> {
     /** The next messages for one queue. Either all of them have their own keys, or none. */
     private static final class Batch {
         final BatchSender sender;
-        final List<byte[]> messages = new ArrayList<>();
+        final String queue;
+        final List<Outgoing> messages = new ArrayList<>();
         final List<Line> lines = new ArrayList<>();
         /** The keys of all keyed messages for this queue so far. */
         final Set<String> keys = new HashSet<>();
@@ -105,7 +108,8 @@ public final class ImportCommand implements Callable<Integer> {
         long bytes;
         long lastId;
 
-        Batch(BatchSender sender, MessageDigest digest) {
+        Batch(BatchSender sender, String queue, MessageDigest digest) {
+            this.queue = queue;
             this.sender = sender;
             this.digest = digest;
         }
@@ -113,12 +117,14 @@ public final class ImportCommand implements Callable<Integer> {
 
     @Override
     public @Nullable Integer call() throws InterruptedException, IOException {
-        ClusterClient client = server.connect().retryingFor(Duration.ofSeconds(30));
+        ClusterClient cluster = server.connect();
         Signals.onSignal(signal -> {
             warn("stopped, and up to 1,000 in-flight messages may or may not be stored; " + progressText());
             Runtime.getRuntime().halt(Signals.exitCode(signal));
         });
-        read(System.in, client);
+        try (var sender = new BatchSender(cluster, RETRY_TIMEOUT)) {
+            read(System.in, sender);
+        }
         progress.clear();
         Output out = server.output();
         if (out.isJson()) {
@@ -132,7 +138,7 @@ public final class ImportCommand implements Callable<Integer> {
         return rejected == 0 ? 0 : CommandFailure.RUNTIME;
     }
 
-    private void read(InputStream in, ClusterClient client) throws IOException, InterruptedException {
+    private void read(InputStream in, BatchSender sender) throws IOException, InterruptedException {
         var lines = new LineReader(in);
         for (byte[] line = lines.next(); line != null; line = lines.next()) {
             if (new String(line, StandardCharsets.ISO_8859_1).isBlank()) {
@@ -140,9 +146,9 @@ public final class ImportCommand implements Callable<Integer> {
             }
             try {
                 add(
-                        ImportedLine.parse(Payload.stripBom(line)),
+                        ImportedLine.parse(LineReader.stripBom(line)),
                         lines.number(),
-                        client); // concatenated files can have a BOM on any line
+                        sender); // concatenated files can have a BOM on any line
             } catch (JsonProcessingException e) {
                 rejectLine(lines.number(), "it is not valid JSON: " + e.getOriginalMessage());
             }
@@ -152,7 +158,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void add(ImportedLine parsed, long number, ClusterClient client) throws IOException, InterruptedException {
+    private void add(ImportedLine parsed, long number, BatchSender sender) throws IOException, InterruptedException {
         String queue = to != null ? to : parsed.queue();
         if (queue == null || (to == null && queue.isEmpty())) {
             String reason = "names no queue: specify one with --to=QUEUE";
@@ -165,19 +171,27 @@ public final class ImportCommand implements Callable<Integer> {
         boolean wasDead = parsed.state().equals("dead");
         String target = wasDead ? queue + DEAD_SUFFIX : queue;
         if (!target.equals(to) && !Name.isValid(target)) { // the lines for other queues can still be imported
-            rejectLine(number, "invalid queue name " + Payload.quoted(target));
+            rejectLine(number, "invalid queue name " + Json.quote(target));
             return;
         }
-        Batch batch = batches.computeIfAbsent(target, name -> new Batch(new BatchSender(client, name), sha256()));
+        ClusterClient.checkQueue(target);
+        Batch batch = batches.computeIfAbsent(target, name -> new Batch(sender, name, sha256()));
         // A key that was reused after its deduplication window belongs to a different message, and importing both with
         // the key would merge them. With --again, the queue would drop a message whose key it knows.
         ImportedLine line =
                 parsed.key() == null || (!again && batch.keys.add(parsed.key())) ? parsed : parsed.withoutKey();
+        Outgoing message;
+        try {
+            message = line.toOutgoing();
+        } catch (IOException e) {
+            rejectLine(number, CommandFailure.oneLine(e));
+            return;
+        }
         if (batch.keyed != (line.key() != null)) {
             send(batch);
             batch.keyed = line.key() != null;
         }
-        batch.messages.add(line.message());
+        batch.messages.add(message);
         batch.lines.add(new Line(number, wasDead));
         batch.bytes += line.stableFields().length;
         batch.digest.update(line.stableFields());
@@ -221,7 +235,7 @@ public final class ImportCommand implements Callable<Integer> {
                 size >= MIN_PROBED_BATCH && !knowsAny(batch, key, key + "-0", key + "-1", key + "-" + (size - 1));
         if (asWhole) {
             var marked = new ArrayList<>(batch.messages);
-            marked.set(0, BatchSender.withKey(marked.get(0), key));
+            marked.set(0, marked.get(0).withKey(key));
             if (storeWhole(batch, 0, marked, SPLIT_DELAY)) {
                 return;
             }
@@ -230,7 +244,7 @@ public final class ImportCommand implements Callable<Integer> {
             return;
         }
         for (int i = 0; i < size; i++) {
-            batch.messages.set(i, BatchSender.withKey(batch.messages.get(i), key + "-" + i));
+            batch.messages.set(i, batch.messages.get(i).withKey(key + "-" + i));
         }
         if (asWhole) {
             storeHalves(batch, 0, size);
@@ -241,7 +255,7 @@ public final class ImportCommand implements Callable<Integer> {
 
     private boolean knowsAny(Batch batch, String... keys) throws InterruptedException {
         try {
-            return withRetries(() -> batch.sender.knowsAny(keys));
+            return withRetries(() -> batch.sender.knowsAny(batch.queue, keys));
         } catch (CommandFailure e) {
             throw partialFailure(CommandFailure.oneLine(e));
         }
@@ -260,16 +274,16 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     /** Returns false if there are several messages and none was stored. */
-    private boolean storeWhole(Batch batch, int from, List<byte[]> messages, Duration capacityTimeout)
+    private boolean storeWhole(Batch batch, int from, List<Outgoing> messages, Duration capacityTimeout)
             throws InterruptedException {
         List<Line> lines = batch.lines.subList(from, from + messages.size());
-        List<String> ids;
+        List<Long> ids;
         try {
-            ids = withRetries(() -> batch.sender.send(messages, capacityTimeout));
+            ids = withRetries(() -> trySend(batch, messages, capacityTimeout));
         } catch (CommandFailure e) {
             String reason = CommandFailure.oneLine(e);
             long first = lines.get(0).number();
-            if (!e.isCausedByContent()) {
+            if (e.rejection() == null || e.rejection() == Rejection.NO_CAPACITY) {
                 long last = lines.get(lines.size() - 1).number();
                 String unknownOutcome =
                         lines.size() + " messages of lines " + first + " to " + last + " may or may not be stored: ";
@@ -281,25 +295,41 @@ public final class ImportCommand implements Callable<Integer> {
             return lines.size() == 1;
         }
         for (int i = 0; i < ids.size(); i++) {
-            long id = Long.parseLong(ids.get(i));
+            long id = ids.get(i);
             count(lines.get(i), !batch.keyed || id > batch.lastId); // otherwise it is a duplicate of an earlier message
             batch.lastId = batch.keyed ? Math.max(batch.lastId, id) : batch.lastId;
         }
         return !ids.isEmpty();
     }
 
+    /** Returns no ids if there are several messages and the queue lacks capacity, because it may never have enough. */
+    private static List<Long> trySend(Batch batch, List<Outgoing> messages, Duration capacityTimeout)
+            throws InterruptedException {
+        boolean single = messages.size() == 1;
+        try {
+            return batch.sender.send(batch.queue, messages, single ? QueueClient.RETRY_TIMEOUT : capacityTimeout);
+        } catch (CommandFailure e) {
+            if (single || e.rejection() != Rejection.NO_CAPACITY) {
+                throw e;
+            }
+            return List.of();
+        }
+    }
+
     private interface Attempt<T> {
         T run() throws InterruptedException;
     }
 
-    /** Retries while the cluster has no capacity for keys, messages or requests. */
+    /** Waits while the cluster is not running yet, or has no capacity for keys, messages or requests. */
     private <T> T withRetries(Attempt<T> attempt) throws InterruptedException {
         long startNanos = System.nanoTime();
         for (boolean warned = false; ; warned = true) {
             try {
                 return attempt.run();
             } catch (CommandFailure e) {
-                if (!e.isTemporary() || System.nanoTime() - startNanos >= RETRY_TIMEOUT_NANOS) {
+                if (!e.isTemporary()
+                        || e.isOutcomeUnknown()
+                        || System.nanoTime() - startNanos >= RETRY_TIMEOUT.toNanos()) {
                     throw e;
                 }
                 if (!warned) {

@@ -4,6 +4,10 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.raftqueue.SendOptions;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.routes.SendJson;
 import io.raftqueue.internal.text.TimeText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param queue the original queue; null for plain JSON
  * @param state the message's state; empty for plain JSON
- * @param message the element of {@code {"messages":[…]}}
+ * @param message the element of {@code {"messages":[…]}}, or the plain JSON
  * @param stableFields the fields that are identical in every export
  * @param key the idempotency key as JSON; null for none
  */
@@ -52,8 +56,7 @@ record ImportedLine(
         String state = text(fields.get("state"));
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
         if (queue == null || state == null || !payload || !fields.containsKey("id")) {
-            byte[] message = object(Map.of("payload", line));
-            return new ImportedLine(null, "", message, message, null);
+            return new ImportedLine(null, "", line, object(Map.of("payload", line)), null);
         }
         var sent = new LinkedHashMap<String, byte[]>();
         COPIED_FIELDS.forEach(name -> {
@@ -69,6 +72,20 @@ record ImportedLine(
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
         return new ImportedLine(queue, state, object(sent), object(stableFields), json);
+    }
+
+    /**
+     * @throws IOException if a node would reject the message
+     */
+    Outgoing toOutgoing() throws IOException {
+        byte[] compact = Json.compact(message);
+        if (compact == null) {
+            throw new IOException(Json.unreadableReason(message));
+        } else if (queue == null) {
+            return Outgoing.of(message, Response.JSON, SendOptions.none());
+        }
+        SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
+        return new Outgoing(parsed.message(), parsed.options());
     }
 
     ImportedLine withoutKey() throws IOException {

@@ -54,9 +54,15 @@ final class LineReader {
         }
     }
 
+    /** Strips a UTF-8 byte order mark. */
+    static byte[] stripBom(byte[] text) {
+        boolean hasBom = text.length >= 3 && text[0] == (byte) 0xEF && text[1] == (byte) 0xBB && text[2] == (byte) 0xBF;
+        return hasBom ? Arrays.copyOfRange(text, 3, text.length) : text;
+    }
+
     private byte[] finishLine(byte[] line) {
         number++;
-        byte[] bare = number == 1 ? Payload.stripBom(line) : line;
+        byte[] bare = number == 1 ? stripBom(line) : line;
         return bare.length > 0 && bare[bare.length - 1] == '\r' ? Arrays.copyOf(bare, bare.length - 1) : bare;
     }
 }

@@ -220,7 +220,7 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
 
         void print(Output out, List<ReceivedMessage> page) {
             if (out.isJson()) {
-                out.lines(page.stream().map(ReceivedMessage::line).toList());
+                out.lines(page.stream().map(ReceivedMessage::json).toList());
                 return;
             }
             var rows = new ArrayList<List<String>>();

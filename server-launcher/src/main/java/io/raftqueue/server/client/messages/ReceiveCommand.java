@@ -1,6 +1,8 @@
 package io.raftqueue.server.client.messages;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -9,6 +11,7 @@ import io.raftqueue.server.client.terminal.Output;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -45,59 +48,66 @@ public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
     public @Nullable Integer call() throws InterruptedException {
         Duration maxWait = OptionValue.duration("--wait", wait, Duration.ZERO, TimeLimits.MAX_WAIT);
         checkMax(max, 1);
-        var leases = new HeldLeases(server.connect(), queue, HeldLeases.DEFAULT_LEASE, Duration.ofSeconds(30));
-        leases.exitOnSignal();
-        Output out = server.output();
-        // The reader of a pipe may exit after any message, and the next one must then stay in the queue.
-        int batchSize = Output.isPiped() ? 1 : BATCH_SIZE;
-        int received = 0;
-        while (received < max) {
-            List<ReceivedMessage> batch =
-                    leases.lease(Math.min(batchSize, max - received), received == 0 ? maxWait : Duration.ZERO);
-            if (batch.isEmpty()) {
-                break;
+        ClusterClient.checkQueue(queue);
+        try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT);
+                BatchReader reader = BatchReader.open(client, queue)) {
+            Output out = server.output();
+            // The reader of a pipe may exit after any message, and the next one must then stay in the queue.
+            int batchSize = Output.isPiped() ? 1 : BATCH_SIZE;
+            int received = 0;
+            while (received < max) {
+                List<Leased> batch =
+                        reader.next(Math.min(batchSize, max - received), received == 0 ? maxWait : Duration.ZERO);
+                if (batch.isEmpty()) {
+                    break;
+                }
+                print(client, reader, out, batch, received == 0);
+                received += batch.size();
             }
-            print(leases, out, batch, received == 0);
-            received += batch.size();
+            return reader.signalExitCode() != 0
+                    ? reader.signalExitCode()
+                    : received == 0 ? CommandFailure.NOT_FOUND : 0;
         }
-        return leases.signalExitCode() != 0 ? leases.signalExitCode() : received == 0 ? CommandFailure.NOT_FOUND : 0;
     }
 
     /** Prints the messages and acks the printed ones, even if the disk fills up before the last one. */
-    private void print(HeldLeases leases, Output out, List<ReceivedMessage> batch, boolean first)
+    private void print(QueueClient client, BatchReader reader, Output out, List<Leased> batch, boolean first)
             throws InterruptedException {
         List<String> table = bodyOnly || out.isJson() ? List.of() : table(batch, first);
         int printed = 0;
         try {
-            for (ReceivedMessage message : batch) {
+            for (Leased leased : batch) {
                 if (bodyOnly) {
-                    out.bytes(message.bytes());
+                    out.bytes(leased.message().payload());
                 } else {
-                    out.line(table.isEmpty() ? message.line() : table.get(printed));
+                    out.line(table.isEmpty() ? leased.json() : table.get(printed));
                 }
                 printed++;
             }
         } finally {
-            leases.release(batch.subList(printed, batch.size()));
+            reader.release(batch.subList(printed, batch.size()));
             if (printed > 0) {
-                ack(leases, batch.subList(0, printed));
+                ack(client, batch.subList(0, printed));
             }
         }
     }
 
-    private static void ack(HeldLeases leases, List<ReceivedMessage> printed) throws InterruptedException {
+    private void ack(QueueClient client, List<Leased> printed) throws InterruptedException {
         try {
-            leases.ackAll(printed);
+            client.settle(queue, printed, Settlement.ack());
         } catch (CommandFailure e) {
             throw CommandFailure.runtime("the last printed messages may be redelivered: " + CommandFailure.oneLine(e));
         }
     }
 
     /** Returns one string per message; the first includes the table header. */
-    private static List<String> table(List<ReceivedMessage> batch, boolean first) {
+    private static List<String> table(List<Leased> batch, boolean first) {
         var rows = new ArrayList<List<String>>();
         rows.add(List.of("ID", "AGE", "BODY"));
-        batch.forEach(message -> rows.add(List.of(message.id(), message.ago("sentAt"), message.displayText(true))));
+        for (ReceivedMessage message :
+                ReceivedMessage.parse(batch.stream().map(Leased::json).collect(Collectors.joining(",", "[", "]")))) {
+            rows.add(List.of(message.id(), message.ago("sentAt"), message.displayText(true)));
+        }
         List<String> lines = Output.table(rows);
         if (first) {
             lines.set(1, lines.get(0) + System.lineSeparator() + lines.get(1));

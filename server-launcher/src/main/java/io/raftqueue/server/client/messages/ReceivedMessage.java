@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.server.client.MediaTypes;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
@@ -27,15 +27,19 @@ import org.jspecify.annotations.Nullable;
  * @param payload the payload as JSON; null if it is only in {@code payloadBase64}
  * @param json the JSON of the whole message
  */
-public record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
+record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
     private static final ObjectMapper MAPPER = new ObjectMapper();
     private static final JsonFactory JSON = MAPPER.getFactory();
     private static final int MAX_DISPLAY_LENGTH = 120;
 
     /** Returns the messages of a response; empty if it has no body. */
     static List<ReceivedMessage> of(NodeClient.Response response) {
+        return parse(response.body());
+    }
+
+    /** Returns the messages of the arrays in this JSON. */
+    static List<ReceivedMessage> parse(String body) {
         var all = new ArrayList<ReceivedMessage>();
-        String body = response.body();
         try (JsonParser parser = JSON.createParser(body)) {
             while (parser.nextToken() != null) {
                 if (parser.currentToken() == JsonToken.START_OBJECT
@@ -77,23 +81,19 @@ public record ReceivedMessage(JsonNode fields, @Nullable String payload, String 
         return new ReceivedMessage(fields, payload, body.substring(from, end(parser)));
     }
 
-    public String text(String field) {
+    String text(String field) {
         return fields.path(field).asText("");
     }
 
-    public String id() {
+    String id() {
         return text("id");
     }
 
-    String receipt() {
-        return text("receipt");
-    }
-
-    public String contentType() {
+    String contentType() {
         return text("contentType");
     }
 
-    public Map<String, String> headers() {
+    Map<String, String> headers() {
         var headers = new LinkedHashMap<String, String>();
         fields.path("headers")
                 .properties()
@@ -102,11 +102,11 @@ public record ReceivedMessage(JsonNode fields, @Nullable String payload, String 
     }
 
     boolean isJson() {
-        return fields.path("payloadBase64").isMissingNode() && MediaTypes.isJson(contentType());
+        return fields.path("payloadBase64").isMissingNode() && MessageJson.isJson(contentType());
     }
 
     /** Returns the body as it was sent, except for whitespace in JSON. */
-    public byte[] bytes() {
+    byte[] bytes() {
         if (fields.has("payloadBase64")) {
             return Base64.getDecoder().decode(text("payloadBase64"));
         }
@@ -119,11 +119,6 @@ public record ReceivedMessage(JsonNode fields, @Nullable String payload, String 
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    /** Returns the JSON line to print. Omits the receipt, which is useless after the ack. */
-    String line() {
-        return json.replace(",\"receipt\":\"" + receipt() + "\"", "");
     }
 
     /** Returns the body for display on a terminal, with control characters escaped. */

@@ -1,10 +1,15 @@
 package io.raftqueue.server.client.messages;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.SendOptions;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.routes.SendJson;
 import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
@@ -91,6 +96,9 @@ public final class SendCommand implements Callable<Integer> {
 
     private long sent;
 
+    /** The size at which a batch is complete. It is lowered when a batch is too large, as for a proxy. */
+    private long maxBatchBytes = BatchSender.MAX_BYTES;
+
     /** Volatile because the handler of a second signal reads it without waiting for the batch in flight. */
     private volatile long lastStoredLine;
 
@@ -105,9 +113,16 @@ public final class SendCommand implements Callable<Integer> {
         if (skip < 0) {
             throw CommandFailure.usage("--skip=" + skip + " is not a valid line count: use 0 or more");
         }
-        Map<String, String> fields = fields();
+        SendOptions options = options();
         message = "-".equals(message) ? null : message; // the conventional name for stdin
-        var sender = new BatchSender(server.connect().retryingFor(Duration.ofSeconds(30)), queue);
+        ClusterClient.checkQueue(queue);
+        try (var sender = new BatchSender(server.connect(), QueueClient.RETRY_TIMEOUT)) {
+            send(sender, options);
+        }
+        return 0;
+    }
+
+    private void send(BatchSender sender, SendOptions options) throws InterruptedException, IOException {
         if (message != null && !whole) {
             byte[] body = message.getBytes(StandardCharsets.UTF_8);
             if (message.indexOf('\uFFFD') >= 0) {
@@ -115,25 +130,21 @@ public final class SendCommand implements Callable<Integer> {
                         "the message has characters that Java cannot read in this locale: set LC_ALL=C.UTF-8, or "
                                 + "send it on stdin, as in printf %s ... | queue send " + queue);
             }
-            sendOne(sender, body, fields);
+            sendOne(sender, body, options);
         } else if (message != null) {
             throw CommandFailure.usage(
                     "--whole reads the message from stdin: remove either " + message + " or --whole");
         } else if (whole) {
-            sendOne(sender, System.in.readAllBytes(), fields);
+            sendOne(sender, System.in.readAllBytes(), options);
         } else {
-            sendLines(sender, System.in, fields);
+            sendLines(sender, System.in, options);
         }
-        return 0;
     }
 
-    private void sendOne(BatchSender sender, byte[] body, Map<String, String> fields) throws InterruptedException {
-        if (key != null) {
-            fields.put("key", Payload.quoted(key));
-        }
-        List<String> ids;
+    private void sendOne(BatchSender sender, byte[] body, SendOptions options) throws InterruptedException {
+        List<Long> ids;
         try {
-            ids = sender.send(List.of(Payload.message(body, contentType, fields)));
+            ids = sender.send(queue, List.of(outgoing(body, options, key)), QueueClient.RETRY_TIMEOUT);
         } catch (CommandFailure e) {
             throw !e.isOutcomeUnknown()
                     ? e
@@ -143,35 +154,43 @@ public final class SendCommand implements Callable<Integer> {
                                     : "send it again with the same key"));
         }
         Output out = server.output();
-        out.printResult(out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0));
+        out.printResult(
+                out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0).toString());
     }
 
-    private Map<String, String> fields() {
-        var fields = new LinkedHashMap<String, String>();
-        if (group != null) {
-            fields.put("group", Payload.quoted(group));
+    private SendOptions options() {
+        try {
+            var options = new SendOptions(null, headers, group, duration("--delay", delay), duration("--ttl", ttl));
+            if (contentType != null) {
+                SendJson.checkContentType(contentType);
+            }
+            return options;
+        } catch (IllegalArgumentException | IOException e) {
+            throw CommandFailure.runtime(CommandFailure.oneLine(e));
         }
-        putDuration(fields, "delay", delay);
-        putDuration(fields, "ttl", ttl);
-        if (!headers.isEmpty()) {
-            var json = JsonNodeFactory.instance.objectNode();
-            headers.forEach(json::put);
-            fields.put("headers", json.toString());
-        }
-        return fields;
     }
 
-    private static void putDuration(Map<String, String> fields, String name, @Nullable String value) {
-        if (value != null) {
-            Duration unused = OptionValue.duration("--" + name, value, Duration.ZERO, TimeLimits.MAX_DELAY);
-            fields.put(name, Payload.quoted(value));
+    private static @Nullable Duration duration(String flag, @Nullable String value) {
+        return value == null ? null : OptionValue.duration(flag, value, Duration.ZERO, TimeLimits.MAX_DELAY);
+    }
+
+    /** Without a content type, the body is classified as a node would. JSON must not begin with a byte order mark. */
+    private Outgoing outgoing(byte[] body, SendOptions options, @Nullable String messageKey) {
+        String type = contentType != null ? contentType : MessageJson.contentType(null, body);
+        byte[] bare = LineReader.stripBom(body);
+        boolean jsonWithBom = bare.length < body.length && MessageJson.isJson(type) && Json.isJson(bare);
+        try {
+            return Outgoing.of(jsonWithBom ? bare : body, type, messageKey == null ? options : options.key(messageKey));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.runtime(
+                    CommandFailure.oneLine(e) + (lastStoredLine == 0 ? "" : "; " + progressText()));
         }
     }
 
     /**
      * Sends whatever input is available, so that a slow source such as {@code tail -f} does not wait for a full batch.
      */
-    void sendLines(BatchSender sender, InputStream in, Map<String, String> fields)
+    private void sendLines(BatchSender sender, InputStream in, SendOptions options)
             throws IOException, InterruptedException {
         if (Output.isTerminal(0)) {
             warn("each line is a message; press Ctrl-D to finish");
@@ -193,11 +212,11 @@ public final class SendCommand implements Callable<Integer> {
         var progress = new Progress("messages");
         boolean ended = false;
         while (!ended) {
-            var batch = new ArrayList<byte[]>();
+            var batch = new ArrayList<Outgoing>();
             var numbers = new ArrayList<Long>();
             long bytes = 0;
             while (batch.size() < BatchSender.MAX_MESSAGES
-                    && bytes < BatchSender.MAX_BYTES
+                    && bytes < maxBatchBytes
                     && (batch.isEmpty() || lines.hasMore())) {
                 byte[] line = lines.next();
                 if (line == null) {
@@ -205,14 +224,10 @@ public final class SendCommand implements Callable<Integer> {
                     break;
                 }
                 if (lines.number() > skip && line.length > 0) {
-                    var lineFields = new LinkedHashMap<>(fields);
-                    if (key != null) {
-                        lineFields.put("key", Payload.quoted(key + "-" + lines.number()));
-                    }
-                    byte[] encoded = Payload.message(line, contentType, lineFields);
-                    batch.add(encoded);
+                    Outgoing next = outgoing(line, options, key == null ? null : key + "-" + lines.number());
+                    batch.add(next);
                     numbers.add(lines.number());
-                    bytes += encoded.length; // includes the headers, which every message carries
+                    bytes += next.size();
                 }
             }
             try {
@@ -228,8 +243,11 @@ public final class SendCommand implements Callable<Integer> {
         out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
     }
 
-    /** Stores a batch, splitting it in half if the queue lacks capacity. Only a single line waits for capacity. */
-    private void store(BatchSender sender, List<byte[]> batch, List<Long> lines) throws InterruptedException {
+    /**
+     * Stores a batch, splitting it in half if it is too large or the queue lacks capacity. Only a single line waits for
+     * capacity, because there may never be enough for more.
+     */
+    private void store(BatchSender sender, List<Outgoing> batch, List<Long> lines) throws InterruptedException {
         int size = batch.size();
         if (size > 0 && !storeWhole(sender, batch, lines.get(size - 1))) {
             store(sender, batch.subList(0, size / 2), lines.subList(0, size / 2));
@@ -237,16 +255,21 @@ public final class SendCommand implements Callable<Integer> {
         }
     }
 
-    private boolean storeWhole(BatchSender sender, List<byte[]> batch, long lastLine) throws InterruptedException {
+    private boolean storeWhole(BatchSender sender, List<Outgoing> batch, long lastLine) throws InterruptedException {
         synchronized (batchLock) {
             if (signals.get() > 0) { // the lock is unfair, so the signal handler could wait for many batches
                 stop();
             }
             try {
-                if (sender.send(batch).isEmpty()) {
+                var unused = sender.send(queue, batch, batch.size() == 1 ? QueueClient.RETRY_TIMEOUT : Duration.ZERO);
+            } catch (CommandFailure e) {
+                if (batch.size() > 1 && e.rejection() == Rejection.NO_CAPACITY) {
+                    return false;
+                } else if (batch.size() > 1 && e.rejection() == Rejection.TOO_LARGE) {
+                    maxBatchBytes =
+                            Math.max(1, batch.stream().mapToLong(Outgoing::size).sum() / 2);
                     return false;
                 }
-            } catch (CommandFailure e) {
                 failed = true;
                 throw partialFailure(e, lastLine);
             }

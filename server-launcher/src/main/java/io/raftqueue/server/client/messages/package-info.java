@@ -1,6 +1,6 @@
 /**
- * The commands {@code send}, {@code receive}, {@code peek} and {@code import}, with idempotent batch sends
- * ({@code BatchSender}) and lease renewal ({@code HeldLeases}).
+ * The commands {@code send}, {@code receive}, {@code peek} and {@code import}, and {@code QueueClient}, through which
+ * all commands move messages: on the library's client, or on the plain routes for nodes of 0.1.0.
  */
 @NullMarked
 package io.raftqueue.server.client.messages;

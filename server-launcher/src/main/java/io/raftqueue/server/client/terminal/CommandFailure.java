@@ -2,6 +2,7 @@ package io.raftqueue.server.client.terminal;
 
 import io.raftqueue.internal.text.Causes;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Ends the command with an exit code and one line on stderr that gives the cause and the remedy. */
 public final class CommandFailure extends RuntimeException {
@@ -18,10 +19,18 @@ public final class CommandFailure extends RuntimeException {
      */
     public static final int NOT_FOUND = 3;
 
+    /** Why a batch was not stored, although a part of it may be accepted. */
+    public enum Rejection {
+        NO_CAPACITY,
+        TOO_LARGE,
+        KEY_REUSED,
+        INVALID
+    }
+
     private final int exitCode;
     private final String remedy;
     private boolean temporary;
-    private boolean causedByContent;
+    private @Nullable Rejection rejection;
     private boolean outcomeUnknown;
 
     private CommandFailure(int exitCode, String message, String remedy) {
@@ -54,14 +63,14 @@ public final class CommandFailure extends RuntimeException {
         return failure;
     }
 
-    /** Marks the failure as caused by the message content: other messages may still be accepted. */
-    public CommandFailure causedByContent() {
-        causedByContent = true;
+    public CommandFailure rejected(@Nullable Rejection reason) {
+        rejection = reason;
         return this;
     }
 
-    public boolean isCausedByContent() {
-        return causedByContent;
+    /** Returns null if the failure does not depend on the messages. */
+    public @Nullable Rejection rejection() {
+        return rejection;
     }
 
     /** Records whether the failed operation may have been applied. */

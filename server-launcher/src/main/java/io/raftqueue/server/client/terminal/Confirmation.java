@@ -17,6 +17,11 @@ public final class Confirmation {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
+    /** Whether the command line already says yes. */
+    public boolean isAnswered() {
+        return yes;
+    }
+
     /**
      * Returns normally if the user confirms.
      *

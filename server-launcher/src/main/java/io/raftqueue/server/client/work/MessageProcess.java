@@ -1,8 +1,9 @@
 package io.raftqueue.server.client.work;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.messages.ReceivedMessage;
+import io.raftqueue.Settlement;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.server.client.messages.Leased;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
@@ -11,10 +12,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A child process that handles one message. It gets the body on stdin and the metadata in its environment. */
 final class MessageProcess {
@@ -28,7 +32,7 @@ final class MessageProcess {
 
     private static final long DRAIN_MILLIS = 500;
 
-    final ReceivedMessage message;
+    private final EncodedMessage message;
     private final Process process;
     private final Thread stderrCopier;
     private final Thread stdoutCopier;
@@ -48,7 +52,7 @@ final class MessageProcess {
     private volatile boolean stdoutClosed;
     private volatile String execFailure = "";
 
-    private MessageProcess(ReceivedMessage message, Process process) {
+    private MessageProcess(EncodedMessage message, Process process) {
         this.message = message;
         this.process = process;
         this.stderrCopier = new Thread(this::copyStderr, "stderr of " + message.id());
@@ -59,8 +63,9 @@ final class MessageProcess {
         stdoutCopier.start();
     }
 
-    static MessageProcess start(ChildProcesses children, List<String> command, String queue, ReceivedMessage message)
+    static MessageProcess start(ChildProcesses children, List<String> command, String queue, Leased leased)
             throws IOException {
+        EncodedMessage message = leased.message();
         var builder = new ProcessBuilder(children.inOwnSession(command));
         if (!Output.isPiped()) {
             builder.redirectOutput(ProcessBuilder.Redirect.INHERIT);
@@ -68,13 +73,13 @@ final class MessageProcess {
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> name.startsWith("MESSAGE_"));
         environment.put("MESSAGE_QUEUE", queue);
-        environment.put("MESSAGE_ID", message.id());
-        environment.put("MESSAGE_DELIVERIES", message.text("deliveryCount"));
-        environment.put("MESSAGE_SENT_AT", message.text("sentAt"));
+        environment.put("MESSAGE_ID", Long.toString(message.id()));
+        environment.put("MESSAGE_DELIVERIES", Integer.toString(leased.deliveryCount()));
+        environment.put("MESSAGE_SENT_AT", message.sentAt().toString());
         environment.put("MESSAGE_CONTENT_TYPE", message.contentType());
-        put(environment, "MESSAGE_KEY", message.text("key"));
-        put(environment, "MESSAGE_GROUP", message.text("group"));
-        message.headers()
+        put(environment, "MESSAGE_KEY", message.key());
+        put(environment, "MESSAGE_GROUP", leased.group());
+        new TreeMap<>(leased.headers())
                 .forEach((name, value) -> put(
                         environment,
                         "MESSAGE_HEADER_" + name.toUpperCase(Locale.ROOT).replaceAll("[^A-Z0-9]", "_"),
@@ -82,8 +87,8 @@ final class MessageProcess {
         return new MessageProcess(message, children.start(builder));
     }
 
-    private static void put(Map<String, String> environment, String name, String value) {
-        if (!value.isEmpty()) {
+    private static void put(Map<String, String> environment, String name, @Nullable String value) {
+        if (value != null && !value.isEmpty()) {
             environment.put(name, value.replace("\0", "")); // NUL would terminate the variable
         }
     }
@@ -112,10 +117,10 @@ final class MessageProcess {
         return !terminationReason.isEmpty();
     }
 
-    /** Waits for the process to exit, and returns how to settle its message, as the last path segment with a query. */
-    String awaitOutcome() throws InterruptedException {
+    /** Waits for the process to exit, and returns how to settle its message. */
+    Settlement awaitOutcome() throws InterruptedException {
         try (OutputStream stdin = process.getOutputStream()) {
-            stdin.write(message.bytes());
+            stdin.write(message.payload());
         } catch (IOException e) {
             // The process did not read all of its input.
         }
@@ -125,21 +130,21 @@ final class MessageProcess {
         } while (printing);
         stderrCopier.join(DRAIN_MILLIS);
         if (stdoutClosed) {
-            return "release";
+            return Settlement.release();
         }
         if (code == 0) {
-            return "ack";
+            return Settlement.ack();
         }
         String stderrTail = stderrTail();
         if (code == REJECTED) {
-            return "reject" + (stderrTail.isEmpty() ? "" : "?reason=" + ClusterClient.encoded(stderrTail));
+            return Settlement.reject(stderrTail.isEmpty() ? null : stderrTail);
         }
         String cause = terminationReason.isEmpty()
                 ? code > 128 ? "killed by signal " + (code - 128) : "exit code " + code
                 : terminationReason;
         String error = stderrTail.isEmpty() ? cause : cause + ": " + stderrTail;
         execFailure = EXEC_FAILURE_CODES.contains(code) ? error : "";
-        return "nack?error=" + ClusterClient.encoded(error) + (redeliverNow ? "&delay=0" : "");
+        return redeliverNow ? Settlement.nack(Duration.ZERO, error) : Settlement.nack(error);
     }
 
     /**

@@ -1,29 +1,34 @@
 package io.raftqueue.server.client.work;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
-import io.raftqueue.server.client.messages.HeldLeases;
-import io.raftqueue.server.client.messages.ReceivedMessage;
+import io.raftqueue.server.client.messages.Leased;
+import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Signals;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -50,9 +55,20 @@ import picocli.CommandLine.Spec;
         },
         footer = {"", "Exit codes: 0 after a signal or with --until-empty; 1 on failure; 2 on a usage error."})
 public final class WorkCommand extends SingleQueueCommand {
-    private static final Duration POLL_WAIT = Duration.ofSeconds(2);
-    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(10);
+    /** The concurrency limit of one {@link Worker}. */
+    private static final int MAX_CONCURRENCY = 1_000;
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
     private static final long PAUSE_MILLIS = 500;
+    private static final long IDLE_CHECK_MILLIS = 20;
+    private static final long HEALTH_CHECK_MILLIS = 2_000;
+
+    /** Ready messages cannot always be leased, as when the cluster has too many dead letters. */
+    private static final Duration MAX_IDLE = Duration.ofSeconds(5);
+
+    /** How long a running worker outlasts a rejection of its token, which the rotation of a token file may cause. */
+    private static final Duration REJECTION_GRACE_PERIOD = Duration.ofSeconds(30);
+
     private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
 
     /** The longest duration that fits in a long of nanoseconds. */
@@ -103,14 +119,23 @@ public final class WorkCommand extends SingleQueueCommand {
         return thread;
     });
     private final Set<MessageProcess> running = ConcurrentHashMap.newKeySet();
-    private volatile boolean stopping;
+    private final CountDownLatch stop = new CountDownLatch(1);
+
+    /** The number of messages between the start and the end of {@link #handle}. */
+    private final AtomicInteger handling = new AtomicInteger();
+
+    /** Whether the workers are being closed, so that no command may start. */
+    private volatile boolean draining;
+
+    private volatile long lastHandledNanos;
     /** Whether the command has been executed successfully at least once, whatever its result. */
     private volatile boolean everRan;
 
     @GuardedBy("this")
     private long lastSignal;
 
-    private @Nullable String lastError;
+    private boolean failing;
+    private long lastSuccessNanos;
     private volatile @Nullable CommandFailure failure;
 
     @Override
@@ -124,24 +149,18 @@ public final class WorkCommand extends SingleQueueCommand {
             throw CommandFailure.runtime(
                     "cannot find executable " + command.get(0) + ": check its name and permissions");
         }
-        var leases = new HeldLeases(server.connect(), queue, lease, RETRY_TIMEOUT);
-        var free = new Semaphore(parallel);
+        ClusterClient.checkQueue(queue);
+        ClusterClient cluster = server.connect();
         try (var children = new ChildProcesses()) {
             Signals.onSignal(signal -> onSignal(signal, children));
-            while (!stopping) {
-                free.acquire();
-                int slots = 1 + free.drainPermits();
-                boolean idle = slots == parallel;
-                List<ReceivedMessage> batch = stopping ? List.of() : lease(leases, slots, idle && untilEmpty);
-                free.release(slots - batch.size());
-                for (ReceivedMessage item : batch) {
-                    startHandler(leases, children, free, timeout, item);
-                }
-                if (batch.isEmpty() && untilEmpty && idle && lastError == null) {
-                    break;
+            try (QueueClient client = connect(cluster)) {
+                while (client != null && !isStopping()) {
+                    work(client, lease, leased -> handle(children, timeout, leased));
+                    if (!isStopping() && isEmpty(client, lease)) {
+                        break;
+                    }
                 }
             }
-            free.acquire(parallel);
         }
         CommandFailure reason = failure;
         if (reason != null) {
@@ -150,63 +169,127 @@ public final class WorkCommand extends SingleQueueCommand {
         return 0;
     }
 
-    /** Leases messages. Returns none while the cluster is temporarily unavailable. */
-    private List<ReceivedMessage> lease(HeldLeases leases, int slots, boolean noWait) throws InterruptedException {
+    private boolean isStopping() {
+        return stop.getCount() == 0;
+    }
+
+    /** Waits until the cluster is available. Returns null after a signal. */
+    private @Nullable QueueClient connect(ClusterClient cluster) throws InterruptedException {
+        do {
+            try {
+                // A worker would retry forever without the role. Nodes check it before they reject the count.
+                ClusterClient.Request check = cluster.post(ClusterClient.queue(queue) + "/lease?max=0")
+                        .readOnly();
+                NodeClient.Response response = check.execute();
+                if (response.status() == 403 && response.problem() != null) {
+                    throw check.toFailure(response);
+                }
+                QueueClient client = QueueClient.open(cluster, CALL_TIMEOUT);
+                onSuccess();
+                return client;
+            } catch (CommandFailure e) {
+                if (!e.isTemporary()) {
+                    throw e;
+                }
+                onFailure(e);
+            }
+        } while (!stop.await(PAUSE_MILLIS, MILLISECONDS));
+        return null;
+    }
+
+    /** Runs workers until the command stops or, with {@code --until-empty}, they are idle. */
+    private void work(QueueClient client, Duration lease, QueueClient.Job job) throws InterruptedException {
+        draining = false;
+        lastHandledNanos = System.nanoTime();
+        var workers = new ArrayList<Worker>();
         try {
-            List<ReceivedMessage> batch = leases.lease(Math.min(100, slots), noWait ? Duration.ZERO : POLL_WAIT);
-            if (lastError != null) {
-                log("resumed");
-                lastError = null;
+            for (int remaining = parallel; remaining > 0; remaining -= MAX_CONCURRENCY) {
+                workers.add(client.subscribe(queue, Math.min(remaining, MAX_CONCURRENCY), lease, job));
             }
-            return batch;
+            while (!stop.await(untilEmpty ? IDLE_CHECK_MILLIS : HEALTH_CHECK_MILLIS, MILLISECONDS)) {
+                if (isIdle(client, workers) && untilEmpty) {
+                    break;
+                }
+            }
+        } finally {
+            draining = true;
+            workers.forEach(Worker::pause);
+            while (handling.get() > 0) { // closing a worker would give them only a limited time
+                MILLISECONDS.sleep(IDLE_CHECK_MILLIS);
+            }
+            workers.forEach(Worker::close);
+        }
+    }
+
+    private boolean isIdle(QueueClient client, List<Worker> workers) {
+        if (workers.stream().anyMatch(worker -> worker.running() > 0)) {
+            lastSuccessNanos = System.nanoTime();
+            return false;
+        }
+        try {
+            boolean backlog = client.hasBacklog(queue);
+            onSuccess();
+            return workers.stream().allMatch(worker -> worker.running() == 0)
+                    && (!backlog || System.nanoTime() - lastHandledNanos > MAX_IDLE.toNanos());
         } catch (CommandFailure e) {
-            boolean noQueue = e.exitCode() == CommandFailure.NOT_FOUND;
-            if (!noQueue && !e.isTemporary()) {
-                stopping = true; // running commands finish first
-                failure = e;
-                return List.of();
-            }
-            if (!noQueue && lastError == null) {
-                lastError = CommandFailure.oneLine(e);
-                log("waiting: " + lastError);
-            }
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
-            return List.of();
+            onFailure(e);
+            return false;
         }
     }
 
-    private void startHandler(
-            HeldLeases leases, ChildProcesses children, Semaphore free, Duration timeout, ReceivedMessage message) {
-        // The thread lives as long as the command.
-        new Thread(
-                        () -> {
-                            try {
-                                handle(leases, children, timeout, message);
-                            } catch (InterruptedException e) {
-                                Thread.currentThread().interrupt();
-                            } catch (CommandFailure e) {
-                                log("message " + message.id() + " may be redelivered: " + CommandFailure.oneLine(e));
-                            } finally {
-                                free.release();
-                            }
-                        },
-                        "message " + message.id())
-                .start();
+    /** Only a lease proves that nothing is left: the last ack may have unblocked the next message of its group. */
+    private boolean isEmpty(QueueClient client, Duration lease) throws InterruptedException {
+        try {
+            List<Leased> next = client.lease(queue, 1, Duration.ZERO, lease);
+            if (!next.isEmpty()) {
+                client.settle(queue, next, Settlement.release());
+            }
+            return next.isEmpty();
+        } catch (CommandFailure e) {
+            if (e.exitCode() == CommandFailure.NOT_FOUND) {
+                return true;
+            }
+            onFailure(e);
+            return false;
+        }
     }
 
-    private void handle(HeldLeases leases, ChildProcesses children, Duration timeout, ReceivedMessage message)
-            throws InterruptedException {
-        if (stopping) {
-            leases.settle(message, "release");
-            return;
+    private void onSuccess() {
+        if (failing) {
+            log("resumed");
         }
+        failing = false;
+        lastSuccessNanos = System.nanoTime();
+    }
+
+    private void onFailure(CommandFailure cause) {
+        if (!failing) {
+            log("waiting: " + CommandFailure.oneLine(cause));
+        }
+        failing = true;
+        if (!cause.isTemporary() && System.nanoTime() - lastSuccessNanos > REJECTION_GRACE_PERIOD.toNanos()) {
+            failure = cause;
+            stop.countDown();
+        }
+    }
+
+    private Settlement handle(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+        handling.incrementAndGet();
+        try {
+            return draining || isStopping() ? Settlement.release() : run(children, timeout, leased);
+        } finally {
+            lastHandledNanos = System.nanoTime();
+            handling.decrementAndGet();
+        }
+    }
+
+    private Settlement run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
         MessageProcess process;
         try {
-            process = MessageProcess.start(children, command, queue, message);
+            process = MessageProcess.start(children, command, queue, leased);
         } catch (IOException e) {
             log(CommandFailure.oneLine(e));
-            leases.settle(message, "nack?error=" + ClusterClient.encoded(CommandFailure.oneLine(e)));
-            return;
+            return Settlement.nack(CommandFailure.oneLine(e));
         }
         running.add(process);
         String timeoutReason = "timed out after " + TimeText.of(timeout);
@@ -215,7 +298,7 @@ public final class WorkCommand extends SingleQueueCommand {
                 timeout.toNanos(),
                 KILL_GRACE_PERIOD.toNanos(),
                 NANOSECONDS);
-        String outcome;
+        Settlement outcome;
         try {
             outcome = process.awaitOutcome();
         } finally {
@@ -225,16 +308,14 @@ public final class WorkCommand extends SingleQueueCommand {
         }
         everRan |= process.execFailure().isEmpty();
         if (!everRan) { // the message is not at fault
-            outcome = "release";
+            outcome = Settlement.release();
             failure = CommandFailure.runtime(command.get(0) + " cannot be run (" + process.execFailure()
                     + "): fix the command; its messages were released");
         }
         if (!everRan || process.isStdoutClosed()) { // otherwise all other messages would fail too
-            stopping = true;
+            stop.countDown();
         }
-        if (!leases.settle(message, outcome)) {
-            log("message " + message.id() + " was redelivered while the command ran: it may be processed twice");
-        }
+        return outcome;
     }
 
     /** Sends SIGTERM on the first call, and SIGKILL on later calls. */
@@ -247,10 +328,10 @@ public final class WorkCommand extends SingleQueueCommand {
 
     private synchronized void onSignal(String signal, ChildProcesses children) {
         long now = System.nanoTime();
-        boolean first = !stopping;
+        boolean first = !isStopping();
         boolean same = now - lastSignal < SIGNAL_DEBOUNCE_NANOS || signal.equals("HUP");
         lastSignal = now;
-        stopping = true;
+        stop.countDown();
         if (first && !running.isEmpty()) {
             log("stopping: waiting for " + running.size() + " running; a second signal stops them");
         } else if (!first && !same) {

@@ -1,36 +1,25 @@
-package io.raftqueue.server.client.messages;
+package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
-import io.raftqueue.Delivery;
-import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
-import io.raftqueue.RaftQueue;
-import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.client.ClientCredentials;
-import io.raftqueue.server.client.ClusterClient;
-import io.raftqueue.server.client.CommandRun;
-import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -97,22 +86,6 @@ class BadResponsesTest {
         return CommandRun.queue(Map.of(ServerOptions.SERVER, servers, "HOME", "/nonexistent"), arguments);
     }
 
-    /**
-     * A user who is told that nothing was sent will resend. And "queue work" continues only after temporary failures.
-     */
-    @ParameterizedTest
-    @CsvSource({"201, 9", "502, 0", "503, 0", "504, 0"})
-    void possiblyStoredBatchIsUnknownAndTemporary(int status, int missing) throws IOException {
-        var sender = new BatchSender(
-                new ClusterClient(List.of(server(status, "{", missing)), ClientCredentials.NONE), "doubt");
-
-        assertThatThrownBy(() -> sender.send(List.of("{\"payload\":1}".getBytes(StandardCharsets.UTF_8))))
-                .isInstanceOfSatisfying(CommandFailure.class, failure -> {
-                    assertThat(failure.isOutcomeUnknown()).as("outcome unknown").isTrue();
-                    assertThat(failure.isTemporary()).as("temporary").isTrue();
-                });
-    }
-
     @ParameterizedTest
     @CsvSource({"201, 9", "502, 0"})
     void failsOverToNextServer(int status, int missing) throws IOException {
@@ -130,7 +103,8 @@ class BadResponsesTest {
     void purgeIsNotRetriedAfterProxy503() throws IOException {
         queue(http.address(), "send", "kept", "x");
         var client = new ClusterClient(
-                List.of(server(503, "reset", 0), HostPort.parse(http.address(), HostPort.Use.CONNECT)),
+                ServerAddresses.parse(List.of(server(503, "reset", 0) + "," + http.address()))
+                        .all(),
                 ClientCredentials.NONE);
 
         assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
@@ -140,7 +114,13 @@ class BadResponsesTest {
 
     @Test
     void truncatedBackupFailsOver(@TempDir Path directory) throws IOException {
-        CommandRun backup = queue(server(200, "R", 9) + "," + http.address(), "backup", directory.toString());
+        HostPort truncating = server(200, "R", 9);
+        servers.get(0).createContext("/readyz", exchange -> {
+            exchange.sendResponseHeaders(204, -1);
+            exchange.close();
+        });
+
+        CommandRun backup = queue(truncating + "," + http.address(), "backup", directory.toString());
 
         assertThat(backup.err()).isEmpty();
         assertThat(requests).as("a hung server would be waited for again").hasValue(1);
@@ -164,7 +144,8 @@ class BadResponsesTest {
     @ParameterizedTest
     @ValueSource(ints = {500, 524})
     void proxyErrorLeavesPurgeOutcomeUnknown(int status) throws IOException {
-        var client = new ClusterClient(List.of(server(status, "no", 0)), ClientCredentials.NONE);
+        var client =
+                new ClusterClient(List.of(ServerAddress.of(server(status, "no", 0), false)), ClientCredentials.NONE);
 
         assertThatThrownBy(() -> client.delete("/queues/kept/messages").json())
                 .hasMessageContaining("may have been applied");
@@ -178,66 +159,6 @@ class BadResponsesTest {
 
         assertThat(sent.err()).contains("set --server to the HTTP address").doesNotContain("may or may not be stored");
         assertThat(requests).hasValue(1);
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "--key=A | 404 | <html>",
-                "--skip=0 | 413 | <html>",
-                "--skip=0 | 400 | {\"type\":\"urn:raftqueue:not-applied:use-https\"}"
-            })
-    void linesWithLostResponseAreNotReportedAsUnsent(String option, int status, String errorBody) throws IOException {
-        String both = server(502, "no", 0) + "," + server(status, errorBody, 0);
-        InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream("a\nb\n".getBytes(StandardCharsets.US_ASCII)));
-        try {
-            assertThat(queue(both, "send", "orders", option).err())
-                    .contains("lines 1 to 2 may or may not be stored")
-                    .doesNotContain("nothing was sent");
-        } finally {
-            System.setIn(originalStdin);
-        }
-    }
-
-    /** A proxy loses the response with the first message. That lease ends after the command has noticed it. */
-    @Test
-    void moveKeepsOrderWhenLeaseResponseIsLost() throws IOException, InterruptedException {
-        RaftQueue<String> from = node.queue("from", PayloadCodec.string());
-        from.sendAll(List.of("a", "b"));
-        Delivery<String> lost = from.lease();
-        HostPort losing = server(502, "no", 0);
-        HostPort passing = server(exchange -> {
-            String target = exchange.getRequestURI().toString();
-            NodeClient.Response response = forwardToNode(
-                    exchange.getRequestMethod(),
-                    target,
-                    exchange.getRequestBody().readAllBytes());
-            if (target.equals("/queues/from") && requests.incrementAndGet() == 2) {
-                lost.release();
-            }
-            exchange.sendResponseHeaders(response.status(), response.body().isEmpty() ? -1 : 0);
-            exchange.getResponseBody().write(response.body().getBytes(StandardCharsets.UTF_8));
-            exchange.close();
-        });
-
-        CommandRun move = queue(losing + "," + passing, "move", "from", "to");
-
-        assertThat(move.out()).contains("{\"moved\":2}");
-        assertThat(node.queue("to", PayloadCodec.string()).browse(9))
-                .extracting(Message::payload)
-                .containsExactly("a", "b");
-    }
-
-    private static NodeClient.Response forwardToNode(String method, String target, byte[] body) throws IOException {
-        Duration time = Duration.ofSeconds(30);
-        try {
-            return NodeClient.Response.of(new NodeClient(time)
-                    .send(HostPort.parse(http.address(), HostPort.Use.CONNECT), method, target, List.of(), body, time));
-        } catch (InterruptedException e) {
-            throw new IOException(e);
-        }
     }
 
     @Test
@@ -256,23 +177,6 @@ class BadResponsesTest {
 
         assertThat(received.out()).contains("\"payload\":\"x\"");
         assertThat(requests).as("a hung server would be waited for again").hasValue(1);
-    }
-
-    /** Other requests time out after 15 seconds, by which time the message would be redelivered. */
-    @Test
-    @Timeout(14)
-    void extensionFailsOverBeforeLeaseExpires() throws IOException, InterruptedException {
-        try (var hung = new ServerSocket(0, 9, InetAddress.getLoopbackAddress())) {
-            var client = new ClusterClient(
-                    List.of(new HostPort("127.0.0.1", hung.getLocalPort()), server(200, "{}", 0)),
-                    ClientCredentials.NONE);
-            String body = "{\"messages\":[{\"id\":\"1\",\"payload\":1,\"receipt\":\"r\"}]}";
-
-            new HeldLeases(client, "orders", Duration.ofSeconds(3), Duration.ZERO)
-                    .extend(ReceivedMessage.of(new NodeClient.Response(200, body, Optional.empty())));
-
-            assertThat(requests).hasValue(1);
-        }
     }
 
     @ParameterizedTest

@@ -1,0 +1,307 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Phaser;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fallback for clusters with a node of 0.1.0, which cannot serve {@link io.raftqueue.RaftQueueClient}: one request
+ * to the plain routes for each call. Those nodes do not deduplicate requests, so a send, requeue or purge whose response
+ * is lost is not retried, and they drop the white space of JSON.
+ */
+final class LegacyQueueClient implements QueueClient {
+    /** Shorter than the read timeouts of proxies. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
+
+    private static final Duration WORKER_WAIT = Duration.ofSeconds(2);
+    private static final Duration WORKER_RETRY_TIMEOUT = Duration.ofMinutes(10);
+    private static final long WORKER_PAUSE_MILLIS = 500;
+
+    private final ClusterClient once;
+    private final ClusterClient retrying;
+
+    /** Why a worker's last request failed; null if it succeeded. */
+    private volatile @Nullable CommandFailure workerFailure;
+
+    LegacyQueueClient(ClusterClient cluster, Duration timeout) {
+        this.once = cluster.retryingFor(Duration.ZERO);
+        this.retrying = cluster.retryingFor(timeout);
+    }
+
+    @Override
+    public List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException {
+        ClusterClient.Request request = batchRequest(queue, batch);
+        NodeClient.Response response = request.execute();
+        var ids = new ArrayList<Long>();
+        response.json().path("ids").forEach(id -> ids.add(id.asLong()));
+        if (ids.size() != batch.size()) {
+            CommandFailure failure = request.toFailure(response);
+            throw failure.isOutcomeUnknown() ? failure : failure.rejected(rejection(response));
+        }
+        return ids;
+    }
+
+    private static @Nullable Rejection rejection(NodeClient.Response response) {
+        return switch (response.status()) {
+            case 400 -> Rejection.INVALID;
+            case 413 -> Rejection.TOO_LARGE;
+            case 422 -> Rejection.KEY_REUSED;
+            default -> response.isFull() ? Rejection.NO_CAPACITY : null;
+        };
+    }
+
+    @Override
+    public boolean probeKeys(String queue, List<Outgoing> batch) throws InterruptedException {
+        ClusterClient.Request request = batchRequest(queue, batch).readOnly();
+        NodeClient.Response response = request.execute();
+        boolean reused = "key-reused".equals(response.problem());
+        if (!reused && !"malformed".equals(response.problem())) {
+            throw request.toFailure(response);
+        }
+        return reused;
+    }
+
+    private ClusterClient.Request batchRequest(String queue, List<Outgoing> batch) {
+        var messages = new StringJoiner(",", "{\"messages\":[", "]}");
+        batch.forEach(item -> messages.add("{" + fields(item) + "}"));
+        return retrying.post(ClusterClient.queue(queue) + "/messages:batch")
+                .header("Content-Type", Response.JSON)
+                .body(messages.toString());
+    }
+
+    /** Omits the default content type, because the nodes of 0.1.0 know neither that field nor Base64. */
+    private static String fields(Outgoing outgoing) {
+        byte[] body = outgoing.message().payload();
+        String type = outgoing.message().contentType();
+        boolean json = MessageJson.isJson(type) && Json.isJson(body);
+        var fields = new StringBuilder(
+                json
+                        ? "\"payload\":"
+                                + new String(Objects.requireNonNull(Json.compact(body)), StandardCharsets.UTF_8)
+                        : "\"payloadBase64\":\"" + Base64.getEncoder().encodeToString(body) + '"');
+        SendOptions options = outgoing.options();
+        append(fields, "contentType", json && type.equals(Response.JSON) ? null : type);
+        append(fields, "key", options.key());
+        append(fields, "group", options.group());
+        append(fields, "delay", millis(options.delay()));
+        append(fields, "ttl", millis(options.timeToLive()));
+        var headers = new StringJoiner(",", ",\"headers\":{", "}").setEmptyValue("");
+        options.headers().forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
+        return fields + headers.toString();
+    }
+
+    private static void append(StringBuilder fields, String name, @Nullable String value) {
+        if (value != null) {
+            Json.quote(fields.append(",\"").append(name).append("\":"), value);
+        }
+    }
+
+    private static @Nullable String millis(@Nullable Duration time) {
+        return time == null ? null : time.toMillis() + "ms";
+    }
+
+    @Override
+    public List<Leased> lease(String queue, int max, Duration wait, Duration lease) throws InterruptedException {
+        for (Duration remaining = wait; ; remaining = remaining.minus(MAX_WAIT)) {
+            boolean last = remaining.compareTo(MAX_WAIT) <= 0;
+            Duration slice = last ? remaining : MAX_WAIT;
+            String query = "?max=" + max + "&wait=" + millis(slice) + "&lease=" + millis(lease);
+            // Not retried after a lost response, because the next messages would overtake those in it.
+            ClusterClient.Request request =
+                    once.post(ClusterClient.queue(queue) + "/lease" + query).extendTimeout(slice);
+            NodeClient.Response response = request.execute();
+            if (!response.isSuccess()) {
+                throw request.toFailure(response);
+            }
+            List<Leased> leased =
+                    ReceivedMessage.of(response).stream().map(Leased::of).toList();
+            if (last || !leased.isEmpty()) {
+                return leased;
+            }
+        }
+    }
+
+    @Override
+    public void settle(String queue, List<Leased> batch, Settlement settlement) throws InterruptedException {
+        for (Leased leased : batch) {
+            boolean unused = settle(
+                    settlement.kind() == Settlement.Kind.ACK ? retrying : once, queue, leased, action(settlement), "");
+        }
+    }
+
+    private static String action(Settlement settlement) {
+        String time = millis(settlement.time());
+        String error = ClusterClient.encoded(Objects.requireNonNullElse(settlement.error(), ""));
+        return switch (settlement.kind()) {
+            case ACK -> "ack";
+            case RELEASE -> "release";
+            case EXTEND -> "extend?lease=" + time;
+            case REJECT -> "reject" + (error.isEmpty() ? "" : "?reason=" + error);
+            case NACK -> "nack?error=" + error + (time == null ? "" : "&delay=" + time);
+        };
+    }
+
+    /** Returns false if the delivery was stale. */
+    private static boolean settle(ClusterClient via, String queue, Leased leased, String action, String body)
+            throws InterruptedException {
+        ClusterClient.Request request = via.post(
+                        ClusterClient.queue(queue) + "/deliveries/" + leased.receipt() + "/" + action)
+                .body(body)
+                .idempotent();
+        NodeClient.Response response = request.execute();
+        if (!response.isSuccess() && response.status() != 409) {
+            throw request.toFailure(response);
+        }
+        return response.isSuccess();
+    }
+
+    @Override
+    public List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to)
+            throws InterruptedException {
+        String sends = "{\"sends\":[{\"queue\":" + Json.quote(to) + "," + fields(Outgoing.copyOf(batch.get(0))) + "}]}";
+        try {
+            return List.of(CompletableFuture.completedFuture(settle(retrying, from, batch.get(0), "ack", sends)));
+        } catch (CommandFailure e) {
+            return List.of(CompletableFuture.failedFuture(e));
+        }
+    }
+
+    @Override
+    public Counts counts(String queue) throws InterruptedException {
+        JsonNode stats = retrying.get(ClusterClient.queue(queue)).json();
+        return new Counts(
+                stats.path("depth").asLong(),
+                stats.path("delayed").asLong(),
+                stats.path("leased").asLong(),
+                stats.path("dead").asLong());
+    }
+
+    @Override
+    public long requeue(String queue, @Nullable Long id, int max) throws InterruptedException {
+        String path = ClusterClient.queue(queue) + "/messages:requeue?" + (id == null ? "max=" + max : "id=" + id);
+        return retrying.post(path).json().path("requeued").asLong();
+    }
+
+    @Override
+    public long purge(String queue, boolean dead) throws InterruptedException {
+        String path = ClusterClient.queue(queue) + "/messages" + (dead ? "?state=dead" : "");
+        return once.delete(path).json().path("purged").asLong();
+    }
+
+    @Override
+    public Worker subscribe(String queue, int concurrency, Duration lease, Job job) {
+        var worker = new PollingWorker(queue, lease, job);
+        for (int i = 0; i < concurrency; i++) {
+            worker.addThread();
+        }
+        return worker;
+    }
+
+    /** Its workers count themselves as running until they have found the queue empty. */
+    @Override
+    public boolean hasBacklog(String queue) {
+        CommandFailure failure = workerFailure;
+        if (failure != null) {
+            throw failure;
+        }
+        return false;
+    }
+
+    @Override
+    public void close() {}
+
+    /** Threads that each lease and process one message at a time. */
+    private final class PollingWorker implements Worker {
+        private final String queue;
+        private final Duration lease;
+        private final Job job;
+        private final Set<Thread> busy = ConcurrentHashMap.newKeySet();
+        private final Phaser threads = new Phaser(1);
+        private volatile boolean stopped;
+
+        PollingWorker(String queue, Duration lease, Job job) {
+            this.queue = queue;
+            this.lease = lease;
+            this.job = job;
+        }
+
+        void addThread() {
+            var thread = new Thread(this::run, "worker");
+            threads.register();
+            busy.add(thread);
+            thread.start();
+        }
+
+        private void run() {
+            try {
+                while (!stopped) {
+                    try {
+                        processNext();
+                        workerFailure = null;
+                    } catch (CommandFailure e) {
+                        workerFailure = e.exitCode() == CommandFailure.NOT_FOUND ? null : e;
+                        busy.remove(Thread.currentThread());
+                        Thread.sleep(WORKER_PAUSE_MILLIS);
+                    }
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            } finally {
+                threads.arriveAndDeregister();
+            }
+        }
+
+        private void processNext() throws InterruptedException {
+            boolean wasBusy = busy.contains(Thread.currentThread());
+            List<Leased> next = lease(queue, 1, wasBusy ? Duration.ZERO : WORKER_WAIT, lease);
+            if (next.isEmpty()) {
+                busy.remove(Thread.currentThread());
+                return;
+            }
+            busy.add(Thread.currentThread());
+            Runnable stopExtending = keepLeased(queue, next, lease);
+            try {
+                String action = action(job.run(next.get(0)));
+                boolean unused = settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), action, "");
+            } finally {
+                stopExtending.run();
+            }
+        }
+
+        @Override
+        public int running() {
+            return busy.size();
+        }
+
+        @Override
+        public void pause() {
+            stopped = true;
+        }
+
+        @Override
+        public void close() {
+            stopped = true;
+            threads.arriveAndAwaitAdvance();
+        }
+    }
+}

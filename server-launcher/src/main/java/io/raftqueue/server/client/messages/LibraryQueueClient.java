@@ -1,0 +1,304 @@
+package io.raftqueue.server.client.messages;
+
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
+import io.raftqueue.KeyReusedException;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
+import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.StorageFullException;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.text.Causes;
+import io.raftqueue.server.client.ClientCredentials;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the commands on a {@link RaftQueueClient}, which does all failover, retrying and deduplication. */
+final class LibraryQueueClient implements QueueClient {
+    /** Longer than any job: the command enforces its own timeout. */
+    private static final Duration MAX_RUN = Duration.ofDays(3_650);
+
+    /** How long a closing worker retries the settlements of finished jobs. */
+    private static final Duration DRAIN = Duration.ofMinutes(10);
+
+    /** For a settlement whose failure only means that the lease expires. */
+    private static final Duration BEST_EFFORT_TIMEOUT = Duration.ofSeconds(5);
+
+    private final RaftQueueClient client;
+    private final Map<String, RaftQueue<EncodedMessage>> handles = new ConcurrentHashMap<>();
+
+    LibraryQueueClient(RaftQueueClient client) {
+        this.client = client;
+    }
+
+    private RaftQueue<EncodedMessage> handle(String queue) {
+        return handles.computeIfAbsent(queue, name -> client.queue(name, PayloadCodec.raw()));
+    }
+
+    private interface Call<T> {
+        T on(RaftQueue<EncodedMessage> handle) throws InterruptedException;
+    }
+
+    private <T> T call(String queue, Call<T> call) throws InterruptedException {
+        try {
+            return call.on(handle(queue));
+        } catch (RaftQueueException | IllegalArgumentException e) {
+            throw toFailure(e);
+        }
+    }
+
+    private static CommandFailure toFailure(Throwable cause) {
+        String line = String.valueOf(cause.getMessage()).replaceAll("\\s*\\R\\s*", " ");
+        if (cause instanceof OutcomeUnknownException) {
+            return CommandFailure.temporary(line).outcomeUnknown(true);
+        } else if (cause instanceof QueueFullException || cause instanceof OverloadedException) {
+            return CommandFailure.temporary(line).rejected(Rejection.NO_CAPACITY);
+        } else if (cause instanceof NoLeaderException || cause instanceof StorageFullException) {
+            return CommandFailure.temporary(line);
+        } else if (cause instanceof MessageTooLargeException) {
+            return CommandFailure.runtime(line + "; if a proxy rejected it, raise its request size limit to 16 MiB")
+                    .rejected(Rejection.TOO_LARGE);
+        } else if (cause instanceof KeyReusedException) {
+            return CommandFailure.runtime(line).rejected(Rejection.KEY_REUSED);
+        } else if (cause instanceof IllegalArgumentException) {
+            return CommandFailure.runtime(line).rejected(Rejection.INVALID);
+        }
+        return CommandFailure.runtime(cause instanceof NotAllowedException ? line + ClientCredentials.REMEDY : line);
+    }
+
+    @Override
+    public List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException {
+        return call(queue, handle -> {
+            try {
+                return sendAll(handle, batch);
+            } catch (QueueFullException e) {
+                if (handle.node().queueStats(queue) == null) {
+                    throw e; // there are too many queues
+                }
+                throw new QueueFullException(
+                        e.getMessage() + "; use \"queue set\" to raise maxMessages or maxBytes", e);
+            }
+        });
+    }
+
+    private static List<Long> sendAll(RaftQueue<EncodedMessage> handle, List<Outgoing> batch) {
+        var options = new IdentityHashMap<EncodedMessage, SendOptions>();
+        batch.forEach(item -> options.put(item.message(), item.options()));
+        return handle.sendAll(
+                batch.stream().map(Outgoing::message).toList(),
+                message -> Objects.requireNonNull(options.get(message)));
+    }
+
+    @Override
+    public boolean probeKeys(String queue, List<Outgoing> batch) throws InterruptedException {
+        return call(queue, handle -> {
+            try {
+                throw new IllegalStateException("a probe was stored as " + sendAll(handle, batch));
+            } catch (KeyReusedException e) {
+                return true;
+            } catch (ExpiresBeforeDeliveryException e) {
+                return false;
+            }
+        });
+    }
+
+    @Override
+    public List<Leased> lease(String queue, int max, Duration wait, Duration lease) throws InterruptedException {
+        return call(queue, handle -> {
+            List<Leased> leased = await(handle.leaseAsync(max, Duration.ZERO, lease));
+            if (leased.isEmpty()) {
+                var unused = existingStats(handle);
+                if (!wait.isZero()) {
+                    leased = await(handle.leaseAsync(max, wait, lease));
+                }
+            }
+            return leased;
+        });
+    }
+
+    private static List<Leased> await(CompletableFuture<Deliveries<EncodedMessage>> future)
+            throws InterruptedException {
+        Deliveries<EncodedMessage> leased;
+        try {
+            leased = Calls.awaitInterruptibly(future);
+        } catch (InterruptedException e) {
+            if (future.cancel(false)) {
+                throw e;
+            }
+            leased = Calls.await(future); // they arrived first, and the caller must settle them
+        }
+        return leased.all().stream().map(Leased::of).toList();
+    }
+
+    /** Returns the current stats, or null if the queue does not exist. */
+    private static @Nullable QueueStats stats(RaftQueue<EncodedMessage> handle) {
+        long unused = handle.size(); // a linearizable read, which refreshes the client's copy
+        return handle.node().queueStats(handle.name());
+    }
+
+    private static QueueStats existingStats(RaftQueue<EncodedMessage> handle) {
+        QueueStats stats = stats(handle);
+        if (stats == null) {
+            throw CommandFailure.notFound("there is no queue " + handle.name() + ": the first send creates it");
+        }
+        return stats;
+    }
+
+    @Override
+    public void settle(String queue, List<Leased> batch, Settlement settlement) throws InterruptedException {
+        List<String> receipts = batch.stream().map(Leased::receipt).toList();
+        var unused = call(queue, handle -> {
+            var timed = settlement.kind() == Settlement.Kind.ACK ? handle : handle.withTimeout(BEST_EFFORT_TIMEOUT);
+            return Calls.awaitInterruptibly(timed.settleAsync(receipts, settlement));
+        });
+    }
+
+    /** The client sends these acks in order, and batches them into few requests and commits. */
+    @Override
+    public List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to)
+            throws InterruptedException {
+        var moves = new ArrayList<CompletableFuture<Boolean>>();
+        for (Leased leased : batch.subList(0, call(to, target -> safeToPipeline(target, batch)))) {
+            moves.add(Calls.start(() -> {
+                        Outgoing copy = Outgoing.copyOf(leased);
+                        return handle(from)
+                                .ackAsync(
+                                        leased.receipt(),
+                                        sends -> sends.send(handle(to), copy.message(), copy.options()));
+                    })
+                    .handle((ids, failure) -> {
+                        if (failure == null || Causes.unwrap(failure) instanceof StaleDeliveryException) {
+                            return failure == null;
+                        }
+                        throw toFailure(Causes.unwrap(failure));
+                    }));
+        }
+        return moves;
+    }
+
+    /**
+     * Returns how many messages can be in flight together. If a full target rejected one of them, a later one could
+     * overtake it, so they may use only half of its free capacity; the rest is for other producers.
+     */
+    private static int safeToPipeline(RaftQueue<EncodedMessage> target, List<Leased> batch) {
+        if (batch.size() == 1) {
+            return 1;
+        }
+        QueueStats stats;
+        try {
+            stats = stats(target);
+        } catch (NotAllowedException sendOnly) {
+            return 1;
+        }
+        if (stats == null) {
+            return batch.size();
+        }
+        long messages = free(stats.settings().maxMessages(), stats.depth() + stats.leased() + stats.delayed()) / 2;
+        long bytes = free(stats.settings().maxBytes(), stats.bytes()) / 2;
+        int count = 0;
+        for (Leased leased : batch) {
+            bytes -= leased.message().payload().length;
+            if (count >= messages || bytes < 0) {
+                break;
+            }
+            count++;
+        }
+        return Math.max(1, count);
+    }
+
+    private static long free(long limit, long used) {
+        return limit == 0 ? Long.MAX_VALUE : limit - used;
+    }
+
+    @Override
+    public Counts counts(String queue) throws InterruptedException {
+        QueueStats stats = call(queue, LibraryQueueClient::existingStats);
+        return new Counts(stats.depth(), stats.delayed(), stats.leased(), stats.dead());
+    }
+
+    @Override
+    public long requeue(String queue, @Nullable Long id, int max) throws InterruptedException {
+        return call(
+                queue,
+                handle -> id == null
+                        ? handle.deadLetters().requeueFirst(max)
+                        : handle.deadLetters().requeue(id) ? 1 : 0);
+    }
+
+    @Override
+    public long purge(String queue, boolean dead) throws InterruptedException {
+        return call(queue, handle -> dead ? handle.deadLetters().purge() : handle.purge());
+    }
+
+    @Override
+    public Worker subscribe(String queue, int concurrency, Duration lease, Job job) {
+        RaftQueue<EncodedMessage> handle = handle(queue);
+        var options = WorkerOptions.of(concurrency).maxRun(MAX_RUN).drain(DRAIN);
+        return NodeInternals.of(handle.node())
+                .withWorkerLease(handle, lease)
+                .subscribe(options, delivery -> settle(handle, delivery, job.run(Leased.of(delivery))));
+    }
+
+    private static void settle(
+            RaftQueue<EncodedMessage> handle, Delivery<EncodedMessage> delivery, Settlement outcome) {
+        String error = outcome.error();
+        Duration delay = outcome.time();
+        try {
+            switch (outcome.kind()) {
+                case ACK, EXTEND -> {} // the worker acks when the handler returns
+                case RELEASE -> delivery.release();
+                case REJECT -> delivery.reject(Objects.requireNonNullElse(error, ""));
+                case NACK -> {
+                    if (delay == null) {
+                        delivery.nack(Objects.requireNonNull(error));
+                    } else {
+                        // Only a settlement by receipt takes both a delay and an error, but the worker does not see it.
+                        var unused = handle.settleAsync(List.of(delivery.receipt()), outcome);
+                        delivery.nack(delay);
+                    }
+                }
+            }
+        } catch (RaftQueueException e) {
+            // The worker retries this settlement, and logs it if it fails for good.
+        }
+    }
+
+    @Override
+    public boolean hasBacklog(String queue) {
+        try {
+            return !handle(queue).asBlockingQueue().isEmpty();
+        } catch (RaftQueueException e) {
+            throw toFailure(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        client.close();
+    }
+}

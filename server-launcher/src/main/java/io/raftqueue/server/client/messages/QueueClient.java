@@ -1,0 +1,109 @@
+package io.raftqueue.server.client.messages;
+
+import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the commands do with messages. Every method throws {@link CommandFailure} with the cause and the remedy.
+ * Thread-safe.
+ */
+public interface QueueClient extends AutoCloseable {
+    /** How long a command keeps retrying while no server can serve it. */
+    Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
+
+    /** The number of messages of a queue in each state. */
+    record Counts(long ready, long delayed, long leased, long dead) {}
+
+    /** Processes a worker's message, and returns how to settle it. */
+    interface Job {
+        Settlement run(Leased leased) throws InterruptedException;
+    }
+
+    /**
+     * Connects to the first server that responds.
+     *
+     * @param cluster its retry timeout applies to connecting
+     * @param timeout how long later calls are retried
+     */
+    static QueueClient open(ClusterClient cluster, Duration timeout) throws InterruptedException {
+        return ProtocolProbe.isSupported(cluster)
+                ? new LibraryQueueClient(cluster.openClient(timeout))
+                : new LegacyQueueClient(cluster, timeout);
+    }
+
+    /**
+     * Stores all messages or none, and returns their ids.
+     *
+     * @throws CommandFailure which has a {@link CommandFailure#rejection()} if other messages may still be accepted
+     */
+    List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException;
+
+    /** Sends a batch whose last message expires before its delay, and returns whether it has a reused key. */
+    boolean probeKeys(String queue, List<Outgoing> batch) throws InterruptedException;
+
+    /**
+     * Leases messages, waiting up to {@code wait} for the first.
+     *
+     * @throws CommandFailure without waiting, with {@link CommandFailure#NOT_FOUND}, if the queue does not exist
+     */
+    List<Leased> lease(String queue, int max, Duration wait, Duration lease) throws InterruptedException;
+
+    /** Settles deliveries, skipping the stale ones. */
+    void settle(String queue, List<Leased> batch, Settlement settlement) throws InterruptedException;
+
+    /**
+     * Moves the first messages of the batch, at least one, each atomically.
+     *
+     * @return one future for each of them: false if its delivery was stale
+     */
+    List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to) throws InterruptedException;
+
+    /**
+     * Counts the messages of a queue.
+     *
+     * @throws CommandFailure with {@link CommandFailure#NOT_FOUND} if the queue does not exist
+     */
+    Counts counts(String queue) throws InterruptedException;
+
+    /** Requeues a dead letter, or the first {@code max} if the id is null. Returns their number. */
+    long requeue(String queue, @Nullable Long id, int max) throws InterruptedException;
+
+    /** Removes the messages or the dead letters, and returns their number. */
+    long purge(String queue, boolean dead) throws InterruptedException;
+
+    /** Starts a worker that extends its leases for as long as its jobs run. */
+    Worker subscribe(String queue, int concurrency, Duration lease, Job job);
+
+    /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
+    boolean hasBacklog(String queue);
+
+    /** Extends leases that no worker manages, until the returned action is run. */
+    default Runnable keepLeased(String queue, List<Leased> batch, Duration lease) {
+        var extender = new Thread(
+                () -> {
+                    while (true) {
+                        try {
+                            Thread.sleep(lease.toMillis() / 3);
+                            settle(queue, batch, Settlement.extend(lease));
+                        } catch (InterruptedException stopped) {
+                            return;
+                        } catch (CommandFailure e) {
+                            // There is another attempt before the leases expire, and settling reports an outage.
+                        }
+                    }
+                },
+                "leases");
+        extender.setDaemon(true);
+        extender.start();
+        return extender::interrupt;
+    }
+
+    @Override
+    void close();
+}

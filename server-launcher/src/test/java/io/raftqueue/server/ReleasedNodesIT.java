@@ -1,0 +1,78 @@
+package io.raftqueue.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.server.client.CommandRun;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The commands of this build work against a node of each release. */
+@Tag("slow")
+class ReleasedNodesIT {
+    @RegisterExtension
+    final Processes processes = new Processes();
+
+    private String http = "";
+
+    private NodeProcess start(String release) {
+        http = "localhost:" + processes.freePort();
+        return processes
+                .start(
+                        "-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http),
+                        Launch.plain().running(ReleasedJars.of(release)))
+                .awaitLine("node01 is leader of .*");
+    }
+
+    private CommandRun run(String... arguments) {
+        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http, "HOME", "/nonexistent"), arguments);
+    }
+
+    private List<String> succeeds(String... arguments) {
+        CommandRun result = run(arguments);
+        assertThat(result.code()).as(result::toString).isZero();
+        return result.lines();
+    }
+
+    /** That release has neither leases nor messages with options. */
+    @Test
+    void purgeWorksAgainstFirstRelease() throws Exception {
+        start("363b94c").post("/queues/orders/messages", "1");
+
+        assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":1}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"97e8cd0", "2d4fa509"})
+    void commandsMoveMessages(String release) throws Exception {
+        start(release);
+        assertThat(succeeds("send", "orders", "1", "--key=A-1", "--group=c1", "--header=from=shop", "--ttl=1h"))
+                .containsExactly("{\"id\":\"1\"}");
+        Path lines = Files.write(
+                processes.directory().resolve("lines"),
+                IntStream.rangeClosed(2, 41).mapToObj(Integer::toString).toList());
+        NodeProcess importing = processes.start(
+                "import --to=orders --server=" + http, Launch.plain().withInput(lines));
+        assertThat(importing.awaitExit()).as(importing::toString).isZero();
+
+        assertThat(succeeds("move", "orders", "parcels", "--max=3")).containsExactly("{\"moved\":3}");
+        succeeds("work", "parcels", "--until-empty", "--parallel=2", "--", "sh", "-c", "exit 100");
+        assertThat(succeeds("dead", "parcels")).hasSize(3);
+        assertThat(succeeds("requeue", "parcels")).containsExactly("{\"requeued\":3}");
+        assertThat(succeeds("receive", "parcels", "--wait=1m"))
+                .singleElement()
+                .asString()
+                .endsWith("\"group\":\"c1\",\"headers\":{\"from\":\"shop\"},\"payload\":1,\"deliveryCount\":1}");
+        assertThat(succeeds("receive", "parcels", "--body", "--max=9")).containsExactly("2", "3");
+        assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":38}");
+        assertThat(run("receive", "orders")).isEqualTo(new CommandRun(3, "", ""));
+        assertThat(run("receive", "none", "--wait=10m").err()).startsWith("there is no queue none");
+    }
+}

@@ -1,0 +1,374 @@
+package io.raftqueue.server.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.server.Main;
+import io.raftqueue.server.client.messages.QueueClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests commands whose only server is a proxy that drops, truncates or duplicates traffic. */
+class FlakyProxyTest extends ProxiedNodeFixture {
+    private static final Predicate<String> LEASING = applying(DeliveryCommand.Lease.class);
+    private static final Predicate<String> REQUEUEING = applying(DeliveryCommand.Requeue.class);
+
+    private static Fault rejectWith(int status) {
+        return request -> proxyResponse(status, "no");
+    }
+
+    /** Forwards the request, and responds as if the node were down. */
+    private static String loseResponse(String request) throws IOException {
+        forward(request);
+        return proxyResponse(502, "no");
+    }
+
+    private static String duplicate(String request) throws IOException {
+        forward(request);
+        return forward(request);
+    }
+
+    private static List<String> stored(String queue) {
+        return node.queue(queue, PayloadCodec.string()).browse(999).stream()
+                .map(Message::payload)
+                .toList();
+    }
+
+    private void assertLinesStoredOnce(int count) {
+        List<String> lines = IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
+        assertThat(runWithStdin(lines, "send", name).lines()).containsExactly("{\"sent\":" + count + "}");
+        assertThat(stored(name)).isEqualTo(lines);
+    }
+
+    @Test
+    void duplicatedBatchIsStoredOnce() {
+        injectFaults(sending(), FlakyProxyTest::duplicate);
+
+        assertLinesStoredOnce(40);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 40})
+    void linesAreStoredOnceDespiteLostResponses(int count) {
+        injectFaults(sending(), FlakyProxyTest::loseResponse, FlakyProxyTest::loseResponse);
+
+        assertLinesStoredOnce(count);
+    }
+
+    @Test
+    @Tag("slow")
+    void sendIsStoredOnceWithShortDeduplicationWindow() {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
+        injectFaults(sending(), request -> {
+            String lost = loseResponse(request);
+            await().pollDelay(Duration.ofMillis(1_500))
+                    .until(() -> true); // the end of a deduplication window is not observable
+            return lost;
+        });
+
+        assertLinesStoredOnce(1);
+    }
+
+    /** The cluster would replay its rejection for a request with the same sequence number. */
+    @Test
+    void sendWaitsForCapacity() {
+        queue.configure(settings -> settings.maxMessages(1));
+        queue.send("in the way");
+        injectFaults(sending(), FlakyProxyTest::loseResponse, request -> {
+            queue.take();
+            return forward(request);
+        });
+
+        assertLinesStoredOnce(1);
+    }
+
+    /** The cluster keeps a limited number of sessions, and would evict those of other clients. */
+    @Test
+    void sendKeepsSessionWhileWaitingForCapacity() {
+        queue.configure(settings -> settings.maxMessages(1));
+        queue.send("in the way");
+        var sessions = new CopyOnWriteArrayList<UUID>();
+        Fault record = request -> {
+            sessions.add(apply(request).batch().node());
+            if (sessions.size() == 3) {
+                queue.take();
+            }
+            return forward(request);
+        };
+        injectFaults(sending(), record, record, record);
+
+        assertLinesStoredOnce(1);
+        assertThat(sessions).hasSize(3).containsOnly(sessions.get(0));
+    }
+
+    /** A user who is told that nothing was sent will resend. And "queue work" continues only after temporary failures. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 502, 503, 504})
+    void possiblyStoredBatchIsUnknownAndTemporary(int status) throws InterruptedException {
+        try (QueueClient client = connect(Duration.ofMinutes(1))) {
+            injectFaults(sending(), status == 0 ? request -> "" : rejectWith(status), ProxiedNodeFixture::tooLarge);
+
+            assertThatThrownBy(() -> client.send(name, List.of(outgoing("1"))))
+                    .isInstanceOfSatisfying(CommandFailure.class, failure -> {
+                        assertThat(failure.isOutcomeUnknown())
+                                .as("outcome unknown")
+                                .isTrue();
+                        assertThat(failure.isTemporary()).as("temporary").isTrue();
+                    });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--key=A", "--skip=0"})
+    void linesWithLostResponseAreNotReportedAsUnsent(String option) {
+        injectFaults(
+                sending(),
+                FlakyProxyTest::loseResponse,
+                rejectWith(404),
+                rejectWith(400),
+                ProxiedNodeFixture::tooLarge);
+
+        CommandRun sent = runWithStdin(List.of("a", "b"), "send", name, option);
+
+        assertThat(stored(name)).containsExactly("a", "b");
+        assertThat(sent.code()).isEqualTo(1);
+        assertThat(sent.err())
+                .startsWith("lines 1 to 2 may or may not be stored")
+                .doesNotContain("nothing was sent");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "{\"queue\":\"q\",\"state\":\"ready\",\"id\":\"1\",\"key\":\"k\",\"payload\":1}"})
+    void importIsStoredOnceWithoutDeduplicationWindow(String line) {
+        queue.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        injectFaults(sending(), FlakyProxyTest::loseResponse);
+
+        assertThat(runWithStdin(List.of(line), "import", "--to=" + name).code()).isZero();
+        assertThat(stored(name)).containsExactly("1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"no", "{\"type\":\"urn:raftqueue:not-applied:storage-full\"}"})
+    void failedBatchKeepsSequenceNumber(String errorBody) {
+        injectFaults(sending(), request -> {
+            forward(request);
+            return proxyResponse(507, errorBody);
+        });
+
+        runWithStdin(numbers(40), "import", "--to=" + name, "--again");
+
+        assertThat(stored(name)).hasSize(40);
+    }
+
+    /** An import gives up after more than ten minutes, when the keys of everything that it stored have expired. */
+    @Test
+    void failedImportReportsRerunWindow() {
+        injectFaults(sending(), ProxiedNodeFixture::forbid);
+
+        assertThat(runWithStdin(List.of("1"), "import", "--to=" + name).err()).contains("10 minutes");
+    }
+
+    /** The proxy completes its response normally although the node's response broke off. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 9})
+    void truncatedResponseIsRetried(int length) {
+        injectFaults(sending(), request -> {
+            String response = forward(request);
+            int body = response.indexOf("\r\n\r\n") + 4;
+            return proxyResponse(200, response.substring(body, body + length));
+        });
+
+        assertLinesStoredOnce(3);
+    }
+
+    @Test
+    void requeueCountsAttemptWithLostResponse() throws InterruptedException {
+        queue.send("a");
+        queue.lease().reject("no");
+        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse);
+
+        assertThat(run("requeue", name).lines()).containsExactly("{\"requeued\":1}");
+    }
+
+    @Test
+    void requeueReportsUnknownOutcome() throws InterruptedException {
+        queue.send("a");
+        queue.lease().reject("no");
+        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse, ProxiedNodeFixture::tooLarge);
+
+        assertThat(run("requeue", name).err()).startsWith("messages may or may not have been requeued");
+        assertThat(stored(name)).containsExactly("a");
+    }
+
+    @Test
+    void requeueOfMissingQueueOrMessageExitsWithThree() {
+        queue.send("a");
+        injectFaults(REQUEUEING, FlakyProxyTest::loseResponse);
+
+        CommandRun noQueue = run("requeue", name + "-not");
+
+        assertThat(noQueue.code()).isEqualTo(3);
+        assertThat(noQueue.err()).startsWith("there is no queue");
+        assertThat(run("requeue", name, "7").code()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {408, 429, 500})
+    void workSurvivesTransientProxyErrors(int status) {
+        queue.send("a");
+        injectFaults(LEASING, rejectWith(status));
+
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+        assertThat(stored(name)).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void failedExtensionIsRetried(@TempDir Path directory) {
+        queue.send("a");
+        Path extended = directory.resolve("extended");
+        injectFaults(applying(DeliveryCommand.Extend.class), rejectWith(502), request -> {
+            String response = forward(request);
+            Files.createFile(extended);
+            return response;
+        });
+
+        run(
+                "work",
+                name,
+                "--lease=3s",
+                "--until-empty",
+                "--",
+                "sh",
+                "-c",
+                "until [ -e \"$0\" ]; do sleep 0.1; done",
+                extended.toString());
+
+        assertThat(node.queueStats(name).acked()).isEqualTo(1);
+    }
+
+    @Test
+    void moveKeepsOrderWhenLeaseResponseIsLost() {
+        queue.sendAll(List.of("a", "b"));
+        injectFaults(LEASING, request -> {
+            String lost = loseResponse(request);
+            queue.send("c");
+            return lost;
+        });
+
+        assertThat(run("move", name, name + "-to").lines()).containsExactly("{\"moved\":3}");
+        assertThat(stored(name + "-to")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void receiveGetsMessageOfLostResponse() {
+        queue.send("a");
+        injectFaults(LEASING, FlakyProxyTest::loseResponse);
+
+        assertThat(run("receive", name, "--body").lines()).containsExactly("a");
+    }
+
+    /** A second purge would delete messages sent in the meantime. */
+    @Test
+    void purgeWithLostResponseIsAppliedOnce() {
+        queue.send("a");
+        injectFaults(applying(Command.Purge.class), request -> {
+            String lost = loseResponse(request);
+            queue.send("kept");
+            return lost;
+        });
+
+        assertThat(run("purge", name, "--yes").lines()).containsExactly("{\"purged\":1}");
+        assertThat(stored(name)).containsExactly("kept");
+    }
+
+    @Test
+    void moveContinuesAfterFailedLeaseRequest() {
+        queue.sendAll(List.of("a", "b"));
+        injectFaults(LEASING, rejectWith(502));
+
+        assertThat(run("move", name, name + "-to").err()).isEmpty();
+        assertThat(stored(name + "-to")).containsExactly("a", "b");
+    }
+
+    @Test
+    void moveReportsUnknownOutcomeOfLastMessage() {
+        queue.sendAll(List.of("a", "b"));
+        injectFaults(
+                applying(SendingCommand.AckAndSend.class), FlakyProxyTest::loseResponse, ProxiedNodeFixture::tooLarge);
+
+        assertThat(run("move", name, name + "-to", "--max=1").err()).startsWith("0 or 1 messages were moved");
+        assertThat(stored(name + "-to")).containsExactly("a");
+    }
+
+    @Test
+    void moveReportsProgressWhenLeasingFails() {
+        queue.sendAll(numbers(101));
+        injectFaults(LEASING, ProxiedNodeFixture::forward, ProxiedNodeFixture::forbid);
+
+        assertThat(run("move", name, name + "-to").err()).startsWith("100 messages were moved");
+    }
+
+    @Test
+    void receiveWarnsOfRedeliveryWhenAckFails() {
+        queue.send("a");
+        injectFaults(applying(DeliveryCommand.Ack.class), ProxiedNodeFixture::forbid);
+
+        assertThat(run("receive", name).err()).startsWith("the last printed messages may be redelivered");
+    }
+
+    @Test
+    void proxySizeLimitIsNotReportedAsWrongAddress() {
+        injectFaults(sending(), rejectWith(413));
+
+        assertThat(run("send", name, "a").err())
+                .contains("raise its request size limit")
+                .doesNotContain("--server");
+    }
+
+    /** Users press Ctrl-C when the command hangs, which is exactly when a batch has an unknown outcome. */
+    @Test
+    @Tag("slow")
+    void signalDoesNotHideUnknownOutcome() throws IOException {
+        var command = new CompletableFuture<Process>();
+        Fault signals = request -> {
+            command.join().toHandle().destroy();
+            return loseResponse(request);
+        };
+        injectFaults(sending(), signals, rejectWith(502), rejectWith(502), ProxiedNodeFixture::tooLarge);
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var line = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1", "-cp"));
+        line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
+        line.addAll(List.of("send", name, "--server=" + address()));
+        command.complete(new ProcessBuilder(line).start());
+        try (var stdin = command.join().getOutputStream()) {
+            stdin.write("a\n".getBytes(UTF_8));
+        }
+
+        assertThat(new String(command.join().getErrorStream().readAllBytes(), UTF_8))
+                .containsOnlyOnce("lines 1 to 1 may or may not be stored")
+                .doesNotContain("nothing was sent");
+    }
+}

@@ -1,0 +1,163 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.MessageState;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.PayloadCodec;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the commands over slow links, through proxies with default limits, and beside a frozen server. */
+@Tag("slow")
+class RealNetworksTest extends ProxiedNodeFixture {
+    @TempDir
+    Path directory;
+
+    /** One request per message would take longer than the lease to extend them all. */
+    @Test
+    void workExtendsAllLeasesTogether() throws IOException {
+        queue.configure(settings -> settings.maxDeliveries(2));
+        queue.sendAll(numbers(60));
+        Path runs = directory.resolve("runs");
+        onEveryRequest(request -> {
+            Thread.sleep(100); // the round trip
+            return forward(request);
+        });
+
+        run(
+                "work",
+                name,
+                "--parallel=200",
+                "--lease=3s",
+                "--until-empty",
+                "--",
+                "sh",
+                "-c",
+                "echo $MESSAGE_ID >> \"$0\"; exec sleep 6",
+                runs.toString());
+
+        assertThat(Files.readAllLines(runs)).hasSize(60).doesNotHaveDuplicates();
+        assertThat(node.queueStats(name).acked()).isEqualTo(60);
+    }
+
+    @Test
+    void workLeasesForItsOwnDuration() throws Exception {
+        queue.configure(settings -> settings.lease(Duration.ofSeconds(1)));
+        queue.send("a");
+        Path done = directory.resolve("done");
+        var work = CompletableFuture.supplyAsync(() -> run(
+                "work",
+                name,
+                "--lease=2h",
+                "--until-empty",
+                "--",
+                "sh",
+                "-c",
+                "until [ -e \"$0\" ]; do sleep 0.1; done",
+                done.toString()));
+
+        try {
+            var leased = await().atMost(Duration.ofSeconds(30))
+                    .until(() -> queue.inspect(Set.of(MessageState.LEASED), 0, 1), found -> !found.isEmpty());
+            assertThat(leased.get(0).until()).isAfter(Instant.now().plus(Duration.ofHours(1)));
+        } finally {
+            Files.createFile(done);
+        }
+        assertThat(work.get().code()).isZero();
+    }
+
+    /** Requests used to time out after 15 seconds. */
+    @ParameterizedTest
+    @ValueSource(strings = {"send %s x", "peek %s"})
+    @Timeout(14)
+    void frozenFirstServerIsSkipped(String line) throws IOException {
+        queue.send("a");
+        try (var frozen = new ServerSocket(0, 9, InetAddress.getByName("127.0.0.1"))) {
+            String servers = " --server=127.0.0.1:" + frozen.getLocalPort() + "," + address();
+
+            CommandRun result = run((line.formatted(name) + servers).split(" "));
+
+            assertThat(result.code()).as(result.toString()).isZero();
+        }
+    }
+
+    /** nginx gives up after 60 seconds, and then avoids the node for all clients. */
+    @Test
+    void longWaitGoesInSlices() {
+        queue.configure(settings -> settings.maxDeliveries(3));
+        onEveryRequest(request -> {
+            var response = new FutureTask<>(() -> forward(request));
+            new Thread(response).start();
+            try {
+                return response.get(25, TimeUnit.SECONDS);
+            } catch (TimeoutException e) {
+                return proxyResponse(504, "");
+            }
+        });
+        CompletableFuture.delayedExecutor(27, TimeUnit.SECONDS).execute(() -> queue.send("late"));
+
+        assertThat(run("receive", name, "--wait=70s", "--body").lines()).containsExactly("late");
+    }
+
+    @Test
+    void sendSplitsBatchAfterProxy413() {
+        onEveryRequest(request -> request.length() > 4_000 ? proxyResponse(413, "<html>") : forward(request));
+
+        CommandRun sent = runWithStdin(numbers(1_500), "send", name);
+
+        assertThat(sent.lines()).as(sent.err()).containsExactly("{\"sent\":1500}");
+        assertThat(stored()).isEqualTo(numbers(1_500));
+    }
+
+    @Test
+    void moveSendsBatches() {
+        queue.sendAll(numbers(300));
+        var requests = new AtomicInteger();
+        onEveryRequest(request -> {
+            requests.incrementAndGet();
+            Thread.sleep(20); // the round trip
+            return forward(request);
+        });
+
+        assertThat(run("move", name, name + "-to").lines()).containsExactly("{\"moved\":300}");
+
+        assertThat(requests).hasValueLessThan(150);
+        assertThat(node.queue(name + "-to", PayloadCodec.string()).browse(999))
+                .extracting(Message::payload)
+                .isEqualTo(numbers(300));
+    }
+
+    /** The third message would fit, but must not overtake the second. */
+    @Test
+    void moveStopsInOrderWhenTargetIsFull() {
+        RaftQueue<String> to = node.queue(name + "-to", PayloadCodec.string());
+        to.configure(settings -> settings.maxBytes(5));
+        queue.sendAll(List.of("a", "too long", "c"));
+
+        assertThat(run("move", name, to.name(), "--max=3").err()).startsWith("1 messages were moved, the rest remain");
+
+        assertThat(stored()).containsExactly("too long", "c");
+        assertThat(to.browse(9)).extracting(Message::payload).containsExactly("a");
+    }
+}
