@@ -22,11 +22,15 @@ public final class FifoChecker {
 
     private record Take(long value, long called, long returned) {}
 
+    private record Succession(long earlier, long later) {}
+
     private record Interval(long from, long to) {}
 
     private final List<Send> sends = new ArrayList<>();
     private final List<Take> takes = new ArrayList<>();
     private final List<Interval> empties = new ArrayList<>();
+    private final Set<Long> rejected = new HashSet<>();
+    private final List<Succession> successions = new ArrayList<>();
     private int unknownTakes;
 
     /** A send that was acknowledged. */
@@ -37,6 +41,16 @@ public final class FifoChecker {
     /** A send whose outcome is unknown: it may be in the queue or not. */
     public void maybeSent(long value, long called) {
         sends.add(new Send(value, called, NEVER));
+    }
+
+    /** A send that was reported as not applied. */
+    public void notSent(long value) {
+        rejected.add(value);
+    }
+
+    /** Two sends of one caller, which are ordered even if they overlap, as asynchronous sends do. */
+    public void sentInOrder(long earlier, long later) {
+        successions.add(new Succession(earlier, later));
     }
 
     /** A take that returned a value. */
@@ -76,6 +90,7 @@ public final class FifoChecker {
                     + " takes have an unknown outcome), the first is " + missing.get(0));
         }
         checkOrder(seen, takeOf, violations);
+        checkSuccessions(takeOf, violations);
         checkEmpty(seen, missing.size() > unknownTakes ? missing : List.of(), takeOf, violations);
         return violations;
     }
@@ -91,7 +106,9 @@ public final class FifoChecker {
         Set<Long> repeated = new HashSet<>();
         for (Take t : takes) {
             Send s = sendOf.get(t.value());
-            if (s == null || t.returned() < s.called()) {
+            if (rejected.contains(t.value())) {
+                violations.add("applied: " + t + " was delivered, although its send was reported as not applied");
+            } else if (s == null || t.returned() < s.called()) {
                 violations.add("fresh: " + t + " was delivered before it was sent: " + s);
             }
             Take other = takeOf.putIfAbsent(t.value(), t);
@@ -124,6 +141,17 @@ public final class FifoChecker {
                 Send a = latest[before];
                 violations.add("order: " + a + " was sent before " + b + ", but delivered after it: "
                         + takeOf.get(a.value()) + " after " + takeB);
+                return;
+            }
+        }
+    }
+
+    private void checkSuccessions(Map<Long, Take> takeOf, List<String> violations) {
+        for (Succession pair : successions) {
+            Take earlier = takeOf.get(pair.earlier());
+            Take later = takeOf.get(pair.later());
+            if (earlier != null && later != null && later.returned() < earlier.called()) {
+                violations.add("order: one caller sent " + pair + ", but " + earlier + " came after " + later);
                 return;
             }
         }

@@ -31,6 +31,23 @@ class FifoCheckerTest {
     }
 
     @Test
+    void concurrentSendsOfOneCallerMustKeepTheirOrder() {
+        concurrentSendsMayComeOutInEitherOrder();
+        checker.sentInOrder(2, 1);
+        assertThat(checker.violations()).isEmpty();
+        checker.sentInOrder(1, 2);
+        assertThat(checker.violations()).singleElement().asString().startsWith("order");
+    }
+
+    @Test
+    void detectsDeliveryOfRejectedSend() {
+        checker.notSent(1);
+        assertThat(checker.violations()).isEmpty();
+        checker.taken(1, 1, 2);
+        assertThat(checker.violations()).singleElement().asString().startsWith("applied");
+    }
+
+    @Test
     void detectsLostMessage() {
         checker.sent(1, 1, 2);
         checker.foundEmpty(3, 4);

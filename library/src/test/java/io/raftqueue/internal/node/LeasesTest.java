@@ -41,12 +41,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** A worker leases a message for a limited time. Unless it acks the message, the message is redelivered. */
 @Timeout(180)
 @ParameterizedClass
-@EnumSource(AccessMode.class)
+@ArgumentsSource(AccessModes.class)
 class LeasesTest {
     private static final Duration LONG = Duration.ofHours(1);
 

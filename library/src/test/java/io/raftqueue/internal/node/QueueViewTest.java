@@ -23,11 +23,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** The table in {@link QueueView}'s Javadoc, row by row. */
 @ParameterizedClass
-@EnumSource(AccessMode.class)
+@ArgumentsSource(AccessModes.class)
 class QueueViewTest {
     private final AccessMode mode;
     private final SingleNodeFixture fixture;

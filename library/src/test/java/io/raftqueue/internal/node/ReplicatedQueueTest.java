@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Tests the queue's methods and the threads on which they complete. */
 @ParameterizedClass
-@EnumSource(AccessMode.class)
+@ArgumentsSource(AccessModes.class)
 class ReplicatedQueueTest {
     private final List<String> full = new CopyOnWriteArrayList<>();
     private final AccessMode mode;

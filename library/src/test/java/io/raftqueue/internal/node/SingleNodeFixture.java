@@ -6,6 +6,8 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.ReverseProxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +24,14 @@ public final class SingleNodeFixture implements AutoCloseable {
     /** How a test accesses the queues. */
     enum AccessMode {
         MEMBER,
-        CLIENT;
+        CLIENT,
+        /** A client with a round-trip time of 20 ms. */
+        DELAYED_LINK,
+        /** A client with 100 KB/s in each direction. */
+        NARROW_LINK,
+        /** A client behind nginx, under a path prefix. */
+        NGINX,
+        HAPROXY;
 
         /** Skips the rest of the test in client mode. */
         void assumeMember(String reason) {
@@ -34,6 +43,7 @@ public final class SingleNodeFixture implements AutoCloseable {
     public final InMemoryReplica replica;
     private final @Nullable HttpAdapter http;
     private final @Nullable RaftQueueClient client;
+    private Runnable closeProxy = () -> {};
 
     public SingleNodeFixture(NodeListener... listeners) {
         this(1 << 20, listeners);
@@ -55,6 +65,9 @@ public final class SingleNodeFixture implements AutoCloseable {
     }
 
     SingleNodeFixture(AccessMode mode, long memory, int maxMessageBytes, NodeListener... listeners) {
+        if (mode == AccessMode.NGINX || mode == AccessMode.HAPROXY) {
+            ReverseProxy.requireInstalled(); // before anything is started that would have to be closed
+        }
         var opened = new InMemoryReplica[1];
         node = ReplicatedNode.start(
                 options(maxMessageBytes, listeners),
@@ -67,10 +80,31 @@ public final class SingleNodeFixture implements AutoCloseable {
         client = http == null
                 ? null
                 : RaftQueueClient.builder()
-                        .to(http.address())
+                        .to(route(mode, http))
                         .timeout(Duration.ofSeconds(5))
                         .maxMessageBytes(maxMessageBytes)
                         .open();
+    }
+
+    /** Starts the mode's proxy, and returns the address for the client. */
+    private String route(AccessMode mode, HttpAdapter server) {
+        return switch (mode) {
+            case MEMBER, CLIENT -> server.address();
+            case DELAYED_LINK -> through(new FaultProxy(server.address()).delay(Duration.ofMillis(20)));
+            case NARROW_LINK -> through(new FaultProxy(server.address()).bandwidth(100_000));
+            case NGINX -> through(ReverseProxy.nginx("/queue", server.address()));
+            case HAPROXY -> through(ReverseProxy.haproxy(server.address()));
+        };
+    }
+
+    private String through(FaultProxy proxy) {
+        closeProxy = proxy::close;
+        return proxy.address();
+    }
+
+    private String through(ReverseProxy proxy) {
+        closeProxy = proxy::close;
+        return proxy.address();
     }
 
     public static NodeOptions options(int maxMessageBytes, NodeListener... listeners) {
@@ -121,6 +155,7 @@ public final class SingleNodeFixture implements AutoCloseable {
     public void close() {
         if (client != null) {
             client.close();
+            closeProxy.run();
             http.close();
         }
         node.close();

@@ -47,12 +47,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ArgumentsSource;
 
 /** Tests single-message handlers and the redelivery of unfinished messages. */
 @Timeout(180)
 @ParameterizedClass
-@EnumSource(AccessMode.class)
+@ArgumentsSource(AccessModes.class)
 class WorkerTest {
     /** The minimum lease. */
     private static final Duration LEASE = Duration.ofSeconds(1);

@@ -1,0 +1,170 @@
+package io.raftqueue.simulation;
+
+import static org.awaitility.Awaitility.await;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A real nginx or HAProxy on a free loopback port, in front of loopback servers. Apart from addresses and file locations
+ * it has the settings of a fresh Debian installation. See {@link Prerequisites} for a machine without it.
+ */
+public final class ReverseProxy implements AutoCloseable {
+    private static final String NGINX = """
+            daemon off;
+            master_process off;
+            pid nginx.pid;
+            events {}
+            http {
+                access_log off;
+                client_body_temp_path body;
+                proxy_temp_path proxy;
+                fastcgi_temp_path fastcgi;
+                uwsgi_temp_path uwsgi;
+                scgi_temp_path scgi;
+                upstream nodes {
+                    %s
+                }
+                server {
+                    listen 127.0.0.1:%d;
+                    location %s/ {
+                        proxy_pass http://nodes/;
+                    }
+                }
+            }
+            """;
+
+    private static final String HAPROXY = """
+            global
+                maxconn 500
+            defaults
+                mode http
+                timeout connect 5000
+                timeout client 50000
+                timeout server 50000
+            listen nodes
+                bind 127.0.0.1:%d
+            %s
+            """;
+
+    private final Path directory;
+    private final Process process;
+    private final int port;
+    private final String pathPrefix;
+
+    private ReverseProxy(int port, String pathPrefix, String configuration, List<String> command) {
+        this.port = port;
+        this.pathPrefix = pathPrefix;
+        try {
+            directory = Files.createTempDirectory("reverse-proxy");
+            Files.writeString(directory.resolve("proxy.conf"), configuration);
+            process = new ProcessBuilder(command)
+                    .directory(directory.toFile())
+                    .redirectErrorStream(true)
+                    .redirectOutput(directory.resolve("log").toFile())
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        boolean started = false;
+        try {
+            await().atMost(Duration.ofSeconds(60))
+                    .pollInterval(Duration.ofMillis(5))
+                    .until(this::isListening);
+            started = true;
+        } finally {
+            if (!started) {
+                close();
+            }
+        }
+    }
+
+    /**
+     * Starts nginx.
+     *
+     * @param pathPrefix the location that it serves and strips, such as {@code /queue}; empty for none
+     * @param servers loopback addresses, each ending in {@code :port}
+     */
+    public static ReverseProxy nginx(String pathPrefix, String... servers) {
+        int port = FreePorts.one();
+        String upstream = Stream.of(servers)
+                .map(server -> "server " + loopback(server) + ";")
+                .collect(Collectors.joining(" "));
+        return new ReverseProxy(
+                port,
+                pathPrefix,
+                NGINX.formatted(upstream, port, pathPrefix),
+                List.of(executable("nginx"), "-p", ".", "-c", "proxy.conf", "-e", "stderr"));
+    }
+
+    /** Starts HAProxy, which balances requests round-robin. */
+    public static ReverseProxy haproxy(String... servers) {
+        int port = FreePorts.one();
+        String backends = IntStream.range(0, servers.length)
+                .mapToObj(i -> "    server node" + i + " " + loopback(servers[i]))
+                .collect(Collectors.joining("\n"));
+        return new ReverseProxy(
+                port, "", HAPROXY.formatted(port, backends), List.of(executable("haproxy"), "-db", "-f", "proxy.conf"));
+    }
+
+    /** Skips or fails the current test unless both programs are installed. */
+    public static void requireInstalled() {
+        List.of("nginx", "haproxy").forEach(ReverseProxy::executable);
+    }
+
+    private static String loopback(String server) {
+        return "127.0.0.1" + server.substring(server.lastIndexOf(':'));
+    }
+
+    /** Debian installs both programs outside an ordinary user's PATH. */
+    private static String executable(String name) {
+        return Stream.of((System.getenv("PATH") + File.pathSeparator + "/usr/sbin").split(File.pathSeparator, -1))
+                .map(directory -> Path.of(directory, name).toAbsolutePath())
+                .filter(Files::isExecutable)
+                .map(Path::toString)
+                .findFirst()
+                .orElseGet(() -> Prerequisites.missing(name));
+    }
+
+    private boolean isListening() throws IOException {
+        if (!process.isAlive()) {
+            throw new AssertionError("the proxy has exited: " + Files.readString(directory.resolve("log")));
+        }
+        try (var socket = new Socket(InetAddress.getByName("127.0.0.1"), port)) {
+            return socket.isConnected();
+        } catch (IOException notYet) {
+            return false;
+        }
+    }
+
+    /** Returns the URL for clients. */
+    public String address() {
+        return "http://127.0.0.1:" + port + pathPrefix;
+    }
+
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+        if (!Files.exists(directory)) {
+            return; // already closed
+        }
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
