@@ -373,6 +373,9 @@ class ArchitectureTest {
         noClasses()
                 .that()
                 .resideInAnyPackage(DETERMINISTIC)
+                .or()
+                .haveNameMatching(".*\\.worker\\.(WorkerMachine|Run|RunBuffer|Prefetch|Settlements|Duplicates|Deadline)"
+                        + "(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.time\\.(Clock|InstantSource)"

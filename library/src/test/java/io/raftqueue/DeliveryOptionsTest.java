@@ -93,6 +93,22 @@ class DeliveryOptionsTest {
         assertThatThrownBy(call).isInstanceOf(IllegalArgumentException.class).hasMessageStartingWith(message);
     }
 
+    @Test
+    void workerOptionsKeepEachOther() {
+        WorkerOptions options = WorkerOptions.of(2)
+                .prefetch(5)
+                .virtualThreads(true)
+                .interruptAtMaxRun(true)
+                .maxRun(Duration.ofMinutes(1))
+                .drain(Duration.ZERO)
+                .executor(Runnable::run)
+                .onFailure(failure -> {});
+        assertThat(options.prefetch()).isEqualTo(5);
+        assertThat(options.virtualThreads()).isTrue();
+        assertThat(options.interruptAtMaxRun()).isTrue();
+        assertThatThrownBy(() -> options.prefetch(-2)).hasMessageStartingWith("prefetch is -2: it must be 0 to 10000");
+    }
+
     /** Happens when a worker forwards a message with all its headers. */
     @Test
     void reservedGroupHeaderErrorNamesTheRemedy() {

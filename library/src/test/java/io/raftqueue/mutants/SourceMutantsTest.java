@@ -97,6 +97,18 @@ class SourceMutantsTest {
         POISON_MESSAGE_DEAD_LETTERS_ITS_BATCH(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
                 change("node/worker/RunBuffer", "message.isLastAttempt(maxDeliveries)", "message.isLastAttempt(0)")),
+        HANDLER_STARTS_WITH_AN_EXPIRED_LEASE(
+                "node.WorkerResilienceTest#noHandlerStartsWithAnExpiredLease",
+                change("node/worker/WorkerMachine", "if (!first.isLeaseOver(now)) {", "if (first.bytes >= 0) {")),
+        HUNG_MESSAGE_TAKES_EVERY_SLOT(
+                "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates",
+                change("node/worker/WorkerMachine", "duplicates.watch(run);", "")),
+        ACK_OVERTAKES_THE_SENDS_OF_ITS_HANDLER(
+                "node.WorkerResilienceTest#anAckFollowsTheSendsOfItsHandlerOnTheSameThread",
+                change("node/ReplicatedQueue", "node.workers.onCommand();", "")),
+        CRASHES_DEAD_LETTER_PREFETCHED_MESSAGES(
+                "node.worker.PrefetchTest#aCrashLoopMakesNoDeadLettersOfPrefetchedMessages",
+                change("node/worker/WorkerMachine", "shed(now);", "prefetch.restart();")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(

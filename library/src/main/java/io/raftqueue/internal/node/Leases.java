@@ -15,6 +15,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.node.worker.WorkSource;
@@ -57,6 +58,7 @@ final class Leases<T> implements WorkSource<T> {
 
     private final ReplicatedQueue<T> queue;
     final ReplicatedNode node;
+    private final LimitedWarnings expiredLeases = new LimitedWarnings(100, LOG::warn);
     private final LimitedWarnings deadLetters = new LimitedWarnings(100, LOG::warn);
 
     Leases(ReplicatedQueue<T> queue, ReplicatedNode node) {
@@ -87,6 +89,11 @@ final class Leases<T> implements WorkSource<T> {
     public int maxDeliveries() {
         ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
         return stats == null ? -1 : (int) stats.settings().get(Setting.MAX_DELIVERIES);
+    }
+
+    @Override
+    public boolean hasReadyMessages() {
+        return FetchMode.ready(FetchMode.LEASE, node.backend.queueStats(queue.name())) > 0;
     }
 
     @Override
@@ -255,10 +262,10 @@ final class Leases<T> implements WorkSource<T> {
                         } else if (!item.ended) {
                             item.ended = true;
                             if (!item.settled) { // otherwise its handler has just settled it
-                                LOG.warn(
-                                        "the lease of {} expired while it was being handled: it may be "
-                                                + "handled twice",
-                                        item);
+                                expiredLeases.add(
+                                        "the lease of " + item
+                                                + " expired while it was being handled: it may be handled twice",
+                                        System.nanoTime());
                             }
                         }
                     }

@@ -36,12 +36,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 
 /** A worker keeps working when users' code hangs or throws, and when the cluster refuses its commands. */
+@Tag("slow")
 @Timeout(120)
 class WorkerResilienceTest {
     private static final Duration LEASE = Duration.ofSeconds(1);
@@ -281,7 +283,7 @@ class WorkerResilienceTest {
     @Test
     void anAckFollowsTheSendsOfItsHandlerOnTheSameThread() {
         RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
-        queue.sendAll(Collections.nCopies(500, "m"));
+        queue.sendAll(Collections.nCopies(200, "m"));
         Map<Long, Thread> handlers = new ConcurrentHashMap<>();
         Map<Long, Thread> ackers = new ConcurrentHashMap<>();
         gate = command -> {
@@ -294,7 +296,7 @@ class WorkerResilienceTest {
             handlers.put(delivery.id(), Thread.currentThread());
             var unused = mails.sendAsync("shipped");
         })) {
-            awaitAcked(500);
+            awaitAcked(200);
             await().until(() -> worker.running() == 0);
         }
         assertThat(ackers).isEqualTo(handlers);

@@ -53,6 +53,9 @@ final class HandlingWorker<T> implements Worker {
     private final LimitedWarnings threadWarnings = new LimitedWarnings(1, LOG::warn);
     private final LimitedWarnings refusalWarnings = new LimitedWarnings(1, LOG::warn);
 
+    /** A purge or an outage makes thousands of prefetched deliveries stale at once. */
+    private final LimitedWarnings staleWarnings = new LimitedWarnings(100, LOG::warn);
+
     /** Completes when the worker is closed and its handlers have finished, or when the node fails. */
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
@@ -242,7 +245,7 @@ final class HandlingWorker<T> implements Worker {
     private void logStale(LeasedDelivery<T> message, Command<LeasedDelivery<T>> command) {
         if (command.settlement.kind() == Settlement.Kind.ACK) {
             String reason = queue.stale(message.id()).getMessage();
-            LOG.warn("{} was handled, and may be handled again: {}", message, reason);
+            staleWarnings.add(message + " was handled, and may be handled again: " + reason, System.nanoTime());
         } else {
             LOG.debug("{} was already settled or redelivered", message);
         }
@@ -498,15 +501,16 @@ final class HandlingWorker<T> implements Worker {
 
     /** Stops leasing, and releases messages whose handler has not started. The first call starts the drain timeout. */
     void stop() {
-        report((machine, now) -> onStop(now));
+        boolean backlog = queue.hasReadyMessages();
+        report((machine, now) -> onStop(backlog, now));
     }
 
-    private void onStop(long now) {
+    private void onStop(boolean backlog, long now) {
         synchronized (lock) {
             if (!machine.isClosed()) {
                 stoppedAt = now;
             }
-            machine.stop(now);
+            machine.stop(backlog, now);
         }
     }
 

@@ -23,6 +23,9 @@ public interface WorkSource<T> {
     /** The delivery limit of the queue, from local state, or -1 if it is not known yet. */
     int maxDeliveries();
 
+    /** Whether a lease would return messages now, according to local state. */
+    boolean hasReadyMessages();
+
     /**
      * Leases up to {@code max} messages, each a {@link LeasedDelivery}. Cancelling the future returns them to the
      * queue. It may complete on the backend's threads.

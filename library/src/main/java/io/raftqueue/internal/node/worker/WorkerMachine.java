@@ -192,11 +192,15 @@ final class WorkerMachine<M extends HeldMessage> {
         advance(now);
     }
 
-    /** Begins a graceful shutdown. */
-    void stop(long now) {
+    /**
+     * Begins a graceful shutdown.
+     *
+     * @param backlog whether the queue is known to have ready messages
+     */
+    void stop(boolean backlog, long now) {
         if (!isClosed()) {
             state = State.DRAINING;
-            recallRequests(now);
+            recallRequests(backlog, now);
             releaseUnstarted(now);
         }
         advance(now);
@@ -235,9 +239,6 @@ final class WorkerMachine<M extends HeldMessage> {
         prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
         if (request.state != LeaseRequest.State.WANTED) {
             settlements.release(messages, now);
-            if (!full) {
-                cancelUnwantedRequests(); // they would wait
-            }
         } else if (!messages.isEmpty()) {
             admit(messages, request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
         }
@@ -272,7 +273,7 @@ final class WorkerMachine<M extends HeldMessage> {
                 freeSlots(), run -> run.prefetched && run.messages.stream().anyMatch(prefetch::isAtRisk));
         if (!surplus.isEmpty()) {
             shedding = true;
-            recallRequests(now);
+            recallRequests(false, now);
             settlements.release(surplus, now);
         }
     }
@@ -424,7 +425,9 @@ final class WorkerMachine<M extends HeldMessage> {
         renewalBackoff.expire(now);
         settlements.retryDue(now);
         if (cancellation.expire(now)) {
-            cancelUnwantedRequests();
+            requests.stream()
+                    .filter(request -> request.state == LeaseRequest.State.UNWANTED)
+                    .forEach(this::cancel);
         }
         if (prefetchCheck.expire(now)) {
             releaseStalePrefetch(now);
@@ -659,12 +662,13 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     /**
-     * Withdraws all requests. The messages of a cancelled request return to the queue in the background. A prefetch
-     * from a backlog is about to be answered, so it is awaited instead, and the worker knows when its messages are back.
+     * Withdraws all requests. The messages of a cancelled request return to the queue in the background. A lease from a
+     * backlog is about to be answered, so it is awaited instead, and the worker knows when its messages are back.
      */
-    private void recallRequests(long now) {
+    private void recallRequests(boolean backlog, long now) {
         for (LeaseRequest request : requests) {
-            if (request.state == LeaseRequest.State.WANTED && request.prefetches && supply == Supply.BACKLOG) {
+            if (request.state == LeaseRequest.State.WANTED
+                    && (backlog || (request.prefetches && supply == Supply.BACKLOG))) {
                 request.state = LeaseRequest.State.UNWANTED;
                 cancellation.setNoLaterThan(now + prefetch.patienceNanos());
             } else if (request.state == LeaseRequest.State.WANTED) {
@@ -675,12 +679,6 @@ final class WorkerMachine<M extends HeldMessage> {
 
     private void cancelRequests() {
         requests.forEach(this::cancel);
-    }
-
-    private void cancelUnwantedRequests() {
-        requests.stream()
-                .filter(request -> request.state == LeaseRequest.State.UNWANTED)
-                .forEach(this::cancel);
     }
 
     private void cancel(LeaseRequest request) {

@@ -124,14 +124,17 @@ class PrefetchTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {10, 100, 1_000, 5_000})
-    void closeLeavesNothingLeased(int closeAfter) {
+    @CsvSource({"1, 10", "8, 10", "8, 100", "8, 1000", "8, 5000"})
+    void closeLeavesNothingLeased(int concurrency, int closeAfter) {
         queue.send(10_000, 100);
-        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
-        queue.runUntil(() -> worker.startedIds.size() >= closeAfter);
+        SimulatedWorker worker = worker(WorkerOptions.of(concurrency), 20, QUICK);
+        queue.runUntil(() -> queue.acked >= closeAfter);
         worker.close();
         queue.runUntil(() -> worker.drained);
         assertThat(queue.leased()).isZero();
+        assertThat(worker.cancellations)
+                .as("requests that return their messages later")
+                .isZero();
         assertThat(queue.acked).isEqualTo(worker.startedIds.size());
     }
 

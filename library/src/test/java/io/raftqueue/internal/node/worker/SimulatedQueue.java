@@ -169,6 +169,10 @@ final class SimulatedQueue {
         return waiting.size();
     }
 
+    boolean hasReady() {
+        return !ready.isEmpty();
+    }
+
     boolean isEmpty() {
         return ready.isEmpty() && leased.isEmpty();
     }

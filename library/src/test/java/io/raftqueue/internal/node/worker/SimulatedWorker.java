@@ -105,7 +105,7 @@ final class SimulatedWorker {
     void close() {
         closing = true;
         queue.after(drain.toNanos(), this::stopWaiting);
-        report(machine::stop);
+        report(now -> machine.stop(queue.hasReady(), now));
     }
 
     private void stopWaiting() {
