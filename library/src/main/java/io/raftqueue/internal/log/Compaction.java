@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 final class Compaction implements AutoCloseable {
     /** The byte limit of one compaction, because other work waits for the same thread. */
     private static final long MAX_BYTES = 8 << 20;
+
+    /** A segment is copied in this many parts, which bounds the memory for the locations of its messages. */
+    private static final int PASSES = 16;
+
+    /** Messages with consecutive ids in consecutive slots of one entry. */
+    private record Run(long uid, long firstId, int count, long entry, int slot) {}
 
     /** Messages with consecutive ids in one record of a compacted file. */
     private record Chunk(CompactedFile file, long firstId, int count, long ordinal, int slot) {}
@@ -32,18 +40,38 @@ final class Compaction implements AutoCloseable {
     /** Copies a segment's live messages. Copies nothing and returns false if they exceed {@code maxBytes}. */
     boolean copy(Segment segment, long maxBytes) throws IOException {
         Records records = new Records(maxBytes);
-        for (QueueBodies queue : parts.messages.queues()) {
-            RunList readable = queue.readableWithin(segment.firstIndex(), segment.lastIndex());
-            records.begin(queue.uid);
-            readable.forEach(0, Long.MAX_VALUE, (firstId, count, entry, slot) -> {
-                Entry found = records.overLimit ? null : parts.reader.entry(entry);
-                for (int i = 0; i < count && found != null && !records.overLimit; i++) {
-                    records.add(firstId + i, parts.bodies.format.body(found.payload(), slot + i));
-                }
-            });
-            records.end();
+        List<QueueBodies> queues = parts.messages.queues();
+        long step = (segment.lastIndex() - segment.firstIndex()) / PASSES + 1;
+        for (long from = segment.firstIndex(); from <= segment.lastIndex() && !records.overLimit; from += step) {
+            copy(runsInLogOrder(queues, from, Math.min(segment.lastIndex(), from + step - 1)), records);
         }
         return write(records);
+    }
+
+    /** An entry may hold messages of many queues. Copying queue by queue would read the segment once for each. */
+    private static List<Run> runsInLogOrder(List<QueueBodies> queues, long fromEntry, long toEntry) {
+        List<Run> runs = new ArrayList<>();
+        for (QueueBodies queue : queues) {
+            queue.readableWithin(fromEntry, toEntry)
+                    .forEach(
+                            0,
+                            Long.MAX_VALUE,
+                            (firstId, count, entry, slot) -> runs.add(new Run(queue.uid, firstId, count, entry, slot)));
+        }
+        runs.sort(Comparator.comparingLong(Run::entry)); // stable, so the ids of each queue still ascend
+        return runs;
+    }
+
+    private void copy(List<Run> runs, Records records) {
+        Entry entry = null;
+        for (Run run : runs) {
+            if (!records.overLimit && (entry == null || entry.index() != run.entry())) {
+                entry = parts.reader.entry(run.entry());
+            }
+            for (int i = 0; i < run.count() && entry != null && !records.overLimit; i++) {
+                records.add(run.uid(), run.firstId() + i, parts.bodies.format.body(entry.payload(), run.slot() + i));
+            }
+        }
     }
 
     /** Like {@link #copy(Segment, long)} for compacted files, ordered by queue and id. */
@@ -54,9 +82,7 @@ final class Compaction implements AutoCloseable {
         for (long uid : uids) {
             QueueBodies queue = parts.messages.queue(uid);
             if (queue != null) {
-                records.begin(uid);
                 copy(queue, chunks(files, uid), records);
-                records.end();
             }
         }
         return write(records);
@@ -89,7 +115,7 @@ final class Compaction implements AutoCloseable {
             for (int i = 0; i < chunk.count() && payload != null; i++) {
                 long id = chunk.firstId() + i;
                 if (id >= next && queue.isReadable(id)) {
-                    records.add(id, bodies.get(chunk.slot() + i));
+                    records.add(queue.uid, id, bodies.get(chunk.slot() + i));
                     next = id + 1;
                 }
             }
@@ -101,7 +127,7 @@ final class Compaction implements AutoCloseable {
             skippedBytes += records.totalBytes;
             return false;
         }
-        for (byte[] payload : records.payloads) {
+        for (byte[] payload : records.payloads()) {
             CompactedFileWriter open = writer;
             if (open != null && (open.isFull() || !open.accepts(payload))) {
                 publish();
@@ -135,14 +161,10 @@ final class Compaction implements AutoCloseable {
         }
     }
 
-    /** Collects single messages into records of consecutive ids. */
+    /** Collects messages into records, up to a limit. The ids of each queue must ascend. */
     private static final class Records {
         private final long maxBytes;
-        private final List<byte[]> payloads = new ArrayList<>();
-        private final List<byte[]> bodies = new ArrayList<>();
-        private long uid;
-        private long firstId;
-        private long recordBytes;
+        private final Map<Long, QueueRecords> byQueue = new TreeMap<>();
         private long totalBytes;
         private boolean overLimit;
 
@@ -150,25 +172,47 @@ final class Compaction implements AutoCloseable {
             this.maxBytes = maxBytes;
         }
 
-        void begin(long queueUid) {
-            uid = queueUid;
+        void add(long uid, long id, byte[] body) {
+            byQueue.computeIfAbsent(uid, QueueRecords::new).add(id, body);
+            totalBytes += body.length + Integer.BYTES;
+            overLimit |= totalBytes > maxBytes;
+        }
+
+        /** Returns the records, ordered by queue and id. */
+        List<byte[]> payloads() {
+            List<byte[]> all = new ArrayList<>();
+            for (QueueRecords queue : byQueue.values()) {
+                queue.endRecord();
+                all.addAll(queue.payloads);
+            }
+            return all;
+        }
+    }
+
+    /** Collects the messages of one queue into records of consecutive ids. */
+    private static final class QueueRecords {
+        private final long uid;
+        private final List<byte[]> payloads = new ArrayList<>();
+        private final List<byte[]> bodies = new ArrayList<>();
+        private long firstId;
+        private long recordBytes;
+
+        QueueRecords(long uid) {
+            this.uid = uid;
         }
 
         void add(long id, byte[] body) {
-            if (!bodies.isEmpty()
-                    && (id != firstId + bodies.size() || recordBytes > CompactedFileWriter.RECORD_BYTES)) {
-                end();
+            if (id != firstId + bodies.size() || recordBytes > CompactedFileWriter.RECORD_BYTES) {
+                endRecord();
             }
             if (bodies.isEmpty()) {
                 firstId = id;
             }
             bodies.add(body);
             recordBytes += body.length + Integer.BYTES;
-            totalBytes += body.length + Integer.BYTES;
-            overLimit |= totalBytes > maxBytes;
         }
 
-        void end() {
+        void endRecord() {
             if (!bodies.isEmpty()) {
                 payloads.add(CompactedFileWriter.payload(uid, firstId, bodies));
                 bodies.clear();

@@ -81,6 +81,37 @@ class LargeBatchesTest {
         }
     }
 
+    @Test
+    void compactionReadsASegmentOnceHoweverManyQueuesItHolds() {
+        SlowDisk disk = new SlowDisk(new SimulatedDisk());
+        int segment = 8 << 20;
+        int queues = 50;
+        try (LogFixture f = LogFixture.open(disk, OPTIONS.withSegmentBytes(segment), LogQueueModel.BODIES)) {
+            LogQueueModel model = new LogQueueModel(f.log);
+            int rounds = 100;
+            for (int round = 0; round < rounds; round++) {
+                for (int queue = 1; queue <= queues; queue++) {
+                    model.send(queue, 1, 20);
+                }
+                model.send(queues + 1, 1, 150_000);
+            }
+            model.take(queues + 1, rounds);
+            model.snapshot();
+            long before = disk.bytesRead();
+            for (int run = 0; run < 4; run++) {
+                f.log.reclaim();
+            }
+
+            assertThat(disk.bytesRead() - before).isLessThan(10L * segment);
+            assertThat(f.log.firstIndex()).as("segments were compacted").isGreaterThan(1);
+            for (int queue = 1; queue <= queues; queue++) {
+                for (int id = 1; id <= rounds; id++) {
+                    assertThat(f.log.body(queue, id)).isEqualTo(LogQueueModel.body(queue, id, 20));
+                }
+            }
+        }
+    }
+
     /** Otherwise the preallocated segment is discarded, and the Raft thread waits for a larger one. */
     @Test
     void largestBatchFitsIntoPreallocatedSegment() {
