@@ -42,18 +42,25 @@ public final class InterleavedComparison {
         for (int i = 0; i < ROUNDS; i++) {
             round.run(comparison);
         }
-        comparison.samples.forEach((label, pairs) -> System.out.printf(
-                Locale.ROOT,
-                "%-32s %,8.0f; %s %,8.0f: %.2f x (%.2f to %.2f)%n",
-                label,
-                median(pairs, Pair::measured),
-                baseline,
-                median(pairs, Pair::baseline),
-                median(pairs, Pair::ratio),
-                pairs.stream().mapToDouble(Pair::ratio).min().orElseThrow(),
-                pairs.stream().mapToDouble(Pair::ratio).max().orElseThrow()));
+        comparison.samples.forEach((label, pairs) -> print(label, baseline, pairs));
     }
 
+    private static void print(String label, String baseline, List<Pair> pairs) {
+        System.out.printf(Locale.ROOT, "%-42s %,8.0f", label, median(pairs, Pair::measured));
+        if (!Double.isNaN(pairs.get(0).baseline())) {
+            System.out.printf(
+                    Locale.ROOT,
+                    "; %s %,8.0f: %.2f x (%.2f to %.2f)",
+                    baseline,
+                    median(pairs, Pair::baseline),
+                    median(pairs, Pair::ratio),
+                    pairs.stream().mapToDouble(Pair::ratio).min().orElseThrow(),
+                    pairs.stream().mapToDouble(Pair::ratio).max().orElseThrow());
+        }
+        System.out.println();
+    }
+
+    /** @param baseline NaN if there is none */
     public void addSample(String label, double measured, double baseline) {
         samples.computeIfAbsent(label, name -> new ArrayList<>()).add(new Pair(measured, baseline));
     }

@@ -1,83 +1,90 @@
 package io.raftqueue.server.benchmark;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueClient;
 import io.raftqueue.benchmark.InterleavedComparison;
-import io.raftqueue.benchmark.Load;
-import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.server.benchmark.BrokerClient.Handlers;
 import java.nio.file.Path;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares the Java client with RabbitMQ's, each connected to the leader of three processes that fsync. Messages of 100
- * bytes are sent and confirmed individually, then handled and acknowledged individually.
+ * Compares the Java client, with its defaults, with RabbitMQ's. Each is connected to the leader of three processes that
+ * fsync, directly or over the same kind of delayed link. Messages have 100 bytes unless a case says otherwise.
+ *
+ * <p>{@code -Drabbitmq.bin=DIR} names the directory with {@code rabbitmq-server} and {@code epmd}; without it, only
+ * RaftQueue is measured. {@code -Dbenchmark.cases=REGEX} selects cases by their label.
  */
 @Tag("benchmark")
 final class BesideRabbitIT {
-    private static final byte[] PAYLOAD = new byte[100];
-    private static final int COUNT = 20_000;
-    private static final int HANDLERS = 64;
+    private static final int PREFETCH = 250;
+    private static final Handlers EIGHT = new Handlers(8, PREFETCH, false);
+    private static final Handlers MANY = new Handlers(64, PREFETCH, false);
+
+    private interface Measurement {
+        double of(Workloads system) throws Exception;
+    }
+
+    private record Case(String label, Measurement measurement) {}
+
+    private static final List<Case> CASES = List.of(
+            new Case("sends/s, 64 in flight", system -> system.sendsPerSecond(64)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
+            new Case(
+                    "handled/s, 64 at a time",
+                    system -> system.handledPerSecond(0, new Handlers(64, 64, false), Duration.ZERO, 40_000)),
+            new Case(
+                    "handled/s, 8 handlers, 2 ms away",
+                    system -> system.handledPerSecond(2, EIGHT, Duration.ZERO, 50_000)),
+            new Case(
+                    "handled/s, 8 handlers, 20 ms away",
+                    system -> system.handledPerSecond(20, EIGHT, Duration.ZERO, 30_000)),
+            new Case(
+                    "handled/s, 8 handlers of 5 ms, 2 ms away",
+                    system -> system.handledPerSecond(2, new Handlers(8, PREFETCH, true), Duration.ofMillis(5), 4_000)),
+            new Case("p50 us, send to handler", system -> system.sendToHandlerMicros(0, MANY)),
+            new Case("p50 us, send to handler, 20 ms away", system -> system.sendToHandlerMicros(20, MANY)),
+            new Case(
+                    "p50 us, send beside large ones, 2 ms away",
+                    system -> system.smallBesideLarge(2).smallMicros()),
+            new Case(
+                    "MB/s, 512 KiB sends, 20 ms away",
+                    system -> system.smallBesideLarge(20).bulkMegabytesPerSecond()),
+            new Case("MB/s, 256 KiB sends", system -> system.megabytesPerSecond(256 << 10, 32)));
 
     @TempDir
     Path directory;
 
-    private interface Subscriber {
-        AutoCloseable subscribe(Runnable handler) throws Exception;
-    }
-
     @Test
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void sendsAndWorkers() throws Exception {
         String bin = System.getProperty("rabbitmq.bin");
-        assertThat(bin)
-                .as("-Drabbitmq.bin=DIR names the directory with rabbitmq-server and epmd")
-                .isNotNull();
-        try (var rabbit = new RabbitCluster(directory.resolve("rabbit"), Path.of(bin));
+        Pattern selected = Pattern.compile(System.getProperty("benchmark.cases", ""));
+        List<Case> cases = CASES.stream()
+                .filter(each -> selected.matcher(each.label()).find())
+                .toList();
+        try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin));
+                var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
                 var cluster = new ShippedCluster(directory.resolve("ours"));
-                var client = RaftQueueClient.builder()
-                        .to(cluster.leader().toString())
-                        .open()) {
-            RaftQueue<byte[]> queue = client.queue("benchmark", PayloadCodec.bytes());
+                var ours = new Workloads(cluster.leader().port(), RaftQueueBrokerClient::new)) {
             // The JVM needs many more messages to warm up, and would otherwise compile during RabbitMQ's turns.
             InterleavedComparison.warmUp(turns -> {
-                sendRate(64, () -> queue.sendAsync(PAYLOAD));
-                sendRate(256, () -> queue.sendAsync(PAYLOAD));
-                consumeRate(handler -> queue.subscribe(HANDLERS, delivery -> handler.run()));
-            });
-            InterleavedComparison.compareWith("RabbitMQ " + rabbit.version(), turns -> {
-                for (int window : new int[] {64, 256}) {
-                    turns.addSample(
-                            "sends, " + window + " in flight",
-                            sendRate(window, () -> queue.sendAsync(PAYLOAD)),
-                            sendRate(window, () -> rabbit.send(PAYLOAD)));
+                for (Case each : cases) {
+                    each.measurement().of(ours);
                 }
-                turns.addSample(
-                        "worker, " + HANDLERS + " at a time",
-                        consumeRate(handler -> queue.subscribe(HANDLERS, delivery -> handler.run())),
-                        consumeRate(handler -> rabbit.consume(HANDLERS, handler)));
             });
-            assertThat(queue.size()).isZero();
+            InterleavedComparison.compareWith(rabbit == null ? "" : "RabbitMQ " + rabbit.version(), turns -> {
+                for (Case each : cases) {
+                    turns.addSample(
+                            each.label(),
+                            each.measurement().of(ours),
+                            theirs == null ? Double.NaN : each.measurement().of(theirs));
+                }
+            });
         }
-    }
-
-    private static double sendRate(int window, Supplier<CompletableFuture<?>> send) throws InterruptedException {
-        return Load.run(window, COUNT, send).perSecond();
-    }
-
-    /** Consumes the messages sent with both window sizes, and returns the rate. */
-    private static double consumeRate(Subscriber subscriber) throws Exception {
-        var remaining = new CountDownLatch(2 * COUNT);
-        long start = System.nanoTime();
-        try (AutoCloseable worker = subscriber.subscribe(remaining::countDown)) {
-            assertThat(remaining.await(2, TimeUnit.MINUTES)).isTrue();
-        }
-        return 2 * COUNT * 1e9 / (System.nanoTime() - start);
     }
 }

@@ -2,33 +2,21 @@ package io.raftqueue.server.benchmark;
 
 import static org.awaitility.Awaitility.await;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.MessageProperties;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentNavigableMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 
-/** Three RabbitMQ nodes on loopback with one quorum queue, and a client connected to that queue's leader. */
+/** Three RabbitMQ nodes on loopback, with the quorum queues of {@link RabbitClient}. */
 final class RabbitCluster implements AutoCloseable {
-    private static final String QUEUE = "benchmark";
-
     private final ProcessGroup programs;
-    private final Connection connection;
-    private final Channel sends;
-    private final ConcurrentNavigableMap<Long, CompletableFuture<Void>> unconfirmed = new ConcurrentSkipListMap<>();
+    private final int leaderPort;
+    private final String version;
 
     /**
      * @param bin the directory with {@code rabbitmq-server} and {@code epmd}
@@ -36,27 +24,15 @@ final class RabbitCluster implements AutoCloseable {
     RabbitCluster(Path directory, Path bin) throws IOException, TimeoutException {
         programs = new ProcessGroup(directory);
         try {
-            var factory = new ConnectionFactory();
-            factory.setHost("127.0.0.1");
-            factory.setPort(start(directory, bin).get(0));
-            connection = factory.newConnection();
-            sends = connection.createChannel();
-            sends.queueDeclare(
-                    QUEUE,
-                    true,
-                    false,
-                    false,
-                    Map.of("x-queue-type", "quorum", "x-queue-leader-locator", "client-local"));
-            sends.confirmSelect();
+            leaderPort = start(directory, bin).get(0);
+            try (var client = new RabbitClient(leaderPort)) {
+                version = client.version();
+            }
             await("a replica of the queue on each node").until(() -> replicas(directory) == 3);
         } catch (IOException | TimeoutException | RuntimeException e) {
             programs.close();
             throw e;
         }
-        sends.addConfirmListener(
-                (number, multiple) -> onConfirm(number, multiple, send -> send.complete(null)),
-                (number, multiple) ->
-                        onConfirm(number, multiple, send -> send.completeExceptionally(new IOException("refused"))));
     }
 
     /** Starts the nodes in sequence, so that each joins the first. Returns their client ports. */
@@ -107,49 +83,16 @@ final class RabbitCluster implements AutoCloseable {
         }
     }
 
-    private void onConfirm(long number, boolean multiple, Consumer<CompletableFuture<Void>> completion) {
-        var confirmed = unconfirmed.subMap(multiple ? 0 : number, true, number, true);
-        for (var send = confirmed.pollFirstEntry(); send != null; send = confirmed.pollFirstEntry()) {
-            completion.accept(send.getValue());
-        }
+    int leaderPort() {
+        return leaderPort;
     }
 
     String version() {
-        return String.valueOf(connection.getServerProperties().get("version"));
-    }
-
-    /** Sends a message; the future completes when it is confirmed. Not thread-safe. */
-    CompletableFuture<Void> send(byte[] payload) {
-        var confirmed = new CompletableFuture<Void>();
-        unconfirmed.put(sends.getNextPublishSeqNo(), confirmed);
-        try {
-            sends.basicPublish("", QUEUE, MessageProperties.MINIMAL_PERSISTENT_BASIC, payload);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return confirmed;
-    }
-
-    /**
-     * Consumes with the given prefetch limit and acknowledges each message individually, until the result is closed.
-     */
-    AutoCloseable consume(int prefetch, Runnable handler) throws IOException {
-        Channel channel = connection.createChannel();
-        channel.basicQos(prefetch);
-        channel.basicConsume(
-                QUEUE,
-                false,
-                (consumer, message) -> {
-                    channel.basicAck(message.getEnvelope().getDeliveryTag(), false);
-                    handler.run();
-                },
-                consumer -> {});
-        return channel;
+        return version;
     }
 
     @Override
     public void close() {
-        connection.abort();
         programs.close();
     }
 }

@@ -1,0 +1,35 @@
+package io.raftqueue.server.benchmark;
+
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** A client of one of the compared systems. Messages are confirmed and acknowledged individually. */
+interface BrokerClient extends AutoCloseable {
+    String QUEUE = "benchmark";
+    String BULK_QUEUE = "bulk";
+
+    /** Connects clients to a loopback port. */
+    interface Factory {
+        BrokerClient connect(int port) throws Exception;
+    }
+
+    /**
+     * The settings of a worker.
+     *
+     * @param prefetch RabbitMQ's limit; RaftQueue runs with its defaults
+     * @param blocks whether the handler blocks, so that it needs a thread of its own
+     */
+    record Handlers(int count, int prefetch, boolean blocks) {}
+
+    /** The future completes when the message is confirmed. Only one thread may send to each queue. */
+    CompletableFuture<?> send(String queue, byte[] payload);
+
+    /** Consumes {@link #QUEUE} until the result is closed. */
+    AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) throws IOException;
+
+    void purge(String queue) throws IOException;
+
+    @Override
+    void close();
+}

@@ -1,0 +1,174 @@
+package io.raftqueue.server.benchmark;
+
+import static io.raftqueue.server.benchmark.BrokerClient.BULK_QUEUE;
+import static io.raftqueue.server.benchmark.BrokerClient.QUEUE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.benchmark.InterleavedComparison;
+import io.raftqueue.benchmark.Load;
+import io.raftqueue.server.benchmark.BrokerClient.Handlers;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs workloads against one cluster. Each lasts {@code -Dbenchmark.millis}, and leaves the queues empty. Clients stay
+ * connected between workloads.
+ */
+final class Workloads implements AutoCloseable {
+    private static final long NANOS = TimeUnit.MILLISECONDS.toNanos(Integer.getInteger("benchmark.millis", 1_500));
+    private static final int SMALL = 100;
+    private static final int BULK = 512 << 10;
+    private static final int BULK_IN_FLIGHT = 16;
+    private static final int PACED_PER_SECOND = 500;
+
+    /** A producer and a worker do not share a client. */
+    private record Clients(BrokerClient producer, BrokerClient worker) {}
+
+    /** The results of small sends, one at a time, while the same client sends large messages to another queue. */
+    record Mixed(double smallMicros, double bulkMegabytesPerSecond) {}
+
+    private final int port;
+    private final BrokerClient.Factory factory;
+    private final Map<Integer, Clients> byDelay = new HashMap<>();
+    private final Deque<AutoCloseable> open = new ArrayDeque<>();
+
+    /** @param port the port of the leader */
+    Workloads(int port, BrokerClient.Factory factory) {
+        this.port = port;
+        this.factory = factory;
+    }
+
+    private <T extends AutoCloseable> T opened(T resource) {
+        open.push(resource);
+        return resource;
+    }
+
+    private Clients clients(int delayMillis) throws Exception {
+        Clients clients = byDelay.get(delayMillis);
+        if (clients == null) {
+            int via = delayMillis == 0
+                    ? port
+                    : opened(new DelayedLink(port, Duration.ofMillis(delayMillis)))
+                            .port();
+            clients = new Clients(opened(factory.connect(via)), opened(factory.connect(via)));
+            byDelay.put(delayMillis, clients);
+        }
+        return clients;
+    }
+
+    private static byte[] payload(int bytes) {
+        byte[] payload = new byte[bytes];
+        new Random(1).nextBytes(payload);
+        return payload;
+    }
+
+    private static Load.Stats send(BrokerClient client, String queue, int bytes, int inFlight)
+            throws InterruptedException {
+        byte[] payload = payload(bytes);
+        long end = System.nanoTime() + NANOS;
+        return Load.run(inFlight, () -> System.nanoTime() < end, () -> client.send(queue, payload));
+    }
+
+    private void purge() throws Exception {
+        clients(0).producer().purge(QUEUE);
+        clients(0).producer().purge(BULK_QUEUE);
+    }
+
+    double sendsPerSecond(int inFlight) throws Exception {
+        return sendsPerSecond(SMALL, inFlight);
+    }
+
+    double megabytesPerSecond(int bytes, int inFlight) throws Exception {
+        return sendsPerSecond(bytes, inFlight) * bytes / 1e6;
+    }
+
+    private double sendsPerSecond(int bytes, int inFlight) throws Exception {
+        Load.Stats stats = send(clients(0).producer(), QUEUE, bytes, inFlight);
+        purge();
+        return stats.perSecond();
+    }
+
+    Mixed smallBesideLarge(int delayMillis) throws Exception {
+        BrokerClient client = clients(delayMillis).producer();
+        var bulk = new FutureTask<>(() -> send(client, BULK_QUEUE, BULK, BULK_IN_FLIGHT));
+        new Thread(bulk, "bulk").start();
+        Mixed mixed = new Mixed(
+                send(client, QUEUE, SMALL, 1).p50Ms() * 1e3, bulk.get().perSecond() * BULK / 1e6);
+        purge();
+        return mixed;
+    }
+
+    /** Fills the queue, and counts from the first handled message until it is empty or the time is over. */
+    double handledPerSecond(int delayMillis, Handlers handlers, Duration work, int backlog) throws Exception {
+        BrokerClient filler = clients(0).producer();
+        byte[] payload = payload(SMALL);
+        Load.run(1_024, backlog, () -> filler.send(QUEUE, payload));
+        var remaining = new CountDownLatch(backlog);
+        var first = new CompletableFuture<Long>();
+        double rate;
+        try (AutoCloseable worker = clients(delayMillis).worker().consume(handlers, message -> {
+            long now = System.nanoTime();
+            first.complete(now);
+            DelayedLink.parkUntil(now + work.toNanos());
+            remaining.countDown();
+        })) {
+            long start = first.get(1, TimeUnit.MINUTES);
+            long handled = remaining.await(NANOS, TimeUnit.NANOSECONDS) ? backlog : backlog - remaining.getCount();
+            rate = handled * 1e9 / (System.nanoTime() - start);
+        }
+        purge();
+        return rate;
+    }
+
+    /** Sends at a fixed rate, and returns the median time from the call to the start of the handler. */
+    double sendToHandlerMicros(int delayMillis, Handlers handlers) throws Exception {
+        Clients clients = clients(delayMillis);
+        BlockingQueue<Long> handled = new LinkedBlockingQueue<>();
+        List<Long> latencies = new ArrayList<>();
+        try (AutoCloseable worker = clients.worker().consume(handlers, message -> {
+            long sentAt = ByteBuffer.wrap(message).getLong();
+            handled.add(System.nanoTime() - sentAt);
+        })) {
+            List<CompletableFuture<?>> sends = new ArrayList<>();
+            long start = System.nanoTime();
+            for (long due = start; due < start + NANOS; due += TimeUnit.SECONDS.toNanos(1) / PACED_PER_SECOND) {
+                DelayedLink.parkUntil(due);
+                sends.add(clients.producer()
+                        .send(
+                                QUEUE,
+                                ByteBuffer.allocate(SMALL)
+                                        .putLong(System.nanoTime())
+                                        .array()));
+            }
+            for (CompletableFuture<?> send : sends) {
+                send.get(1, TimeUnit.MINUTES);
+                latencies.add(handled.poll(1, TimeUnit.MINUTES));
+                assertThat(latencies.get(latencies.size() - 1))
+                        .as("every message is handled")
+                        .isNotNull();
+            }
+        }
+        purge();
+        return InterleavedComparison.median(latencies, nanos -> nanos / 1e3);
+    }
+
+    @Override
+    public void close() throws Exception {
+        while (!open.isEmpty()) {
+            open.pop().close();
+        }
+    }
+}
