@@ -46,7 +46,7 @@ final class LibraryQueueClient implements QueueClient {
     /** How long a closing worker retries the settlements of finished jobs. */
     private static final Duration DRAIN = Duration.ofMinutes(10);
 
-    /** For a settlement whose failure only means that the lease expires. */
+    /** For calls that are repeated anyway or whose failure is harmless, so that they do not delay a shutdown. */
     private static final Duration BEST_EFFORT_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftQueueClient client;
@@ -131,11 +131,12 @@ final class LibraryQueueClient implements QueueClient {
     public List<Leased> lease(String queue, int max, Duration wait, Duration lease) throws InterruptedException {
         return call(queue, handle -> {
             List<Leased> leased = await(handle.leaseAsync(max, Duration.ZERO, lease));
-            if (leased.isEmpty()) {
+            if (leased.isEmpty() && !wait.isZero()) {
                 var unused = existingStats(handle);
-                if (!wait.isZero()) {
-                    leased = await(handle.leaseAsync(max, wait, lease));
-                }
+                leased = await(handle.leaseAsync(max, wait, lease));
+            }
+            if (leased.isEmpty()) {
+                var unused = existingStats(handle); // a wait also ends without a message during an outage
             }
             return leased;
         });
@@ -291,7 +292,10 @@ final class LibraryQueueClient implements QueueClient {
     @Override
     public boolean hasBacklog(String queue) {
         try {
-            return !handle(queue).asBlockingQueue().isEmpty();
+            return !handle(queue)
+                    .withTimeout(BEST_EFFORT_TIMEOUT)
+                    .asBlockingQueue()
+                    .isEmpty();
         } catch (RaftQueueException e) {
             throw toFailure(e);
         }

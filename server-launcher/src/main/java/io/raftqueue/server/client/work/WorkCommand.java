@@ -135,7 +135,10 @@ public final class WorkCommand extends SingleQueueCommand {
     private long lastSignal;
 
     private boolean failing;
-    private long lastSuccessNanos;
+
+    /** When the token was last not known to be rejected. */
+    private long lastAcceptedNanos;
+
     private volatile @Nullable CommandFailure failure;
 
     @Override
@@ -223,7 +226,7 @@ public final class WorkCommand extends SingleQueueCommand {
 
     private boolean isIdle(QueueClient client, List<Worker> workers) {
         if (workers.stream().anyMatch(worker -> worker.running() > 0)) {
-            lastSuccessNanos = System.nanoTime();
+            lastAcceptedNanos = System.nanoTime();
             return false;
         }
         try {
@@ -259,7 +262,7 @@ public final class WorkCommand extends SingleQueueCommand {
             log("resumed");
         }
         failing = false;
-        lastSuccessNanos = System.nanoTime();
+        lastAcceptedNanos = System.nanoTime();
     }
 
     private void onFailure(CommandFailure cause) {
@@ -267,7 +270,9 @@ public final class WorkCommand extends SingleQueueCommand {
             log("waiting: " + CommandFailure.oneLine(cause));
         }
         failing = true;
-        if (!cause.isTemporary() && System.nanoTime() - lastSuccessNanos > REJECTION_GRACE_PERIOD.toNanos()) {
+        if (cause.isTemporary()) {
+            lastAcceptedNanos = System.nanoTime();
+        } else if (System.nanoTime() - lastAcceptedNanos > REJECTION_GRACE_PERIOD.toNanos()) {
             failure = cause;
             stop.countDown();
         }
