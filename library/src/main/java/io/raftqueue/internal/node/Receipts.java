@@ -7,6 +7,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -27,18 +28,21 @@ final class Receipts {
     record ParsedReceipt(long queueUid, Delivery delivery) {}
 
     private final LongSupplier secret;
+    private final LongUnaryOperator clusterUid;
 
     /**
      * @param secret supplies the secret shared by all members, which is 0 until the first lease
+     * @param clusterUid see {@link io.raftqueue.internal.replica.QueueBackend#clusterUid}
      */
-    Receipts(LongSupplier secret) {
+    Receipts(LongSupplier secret, LongUnaryOperator clusterUid) {
+        this.clusterUid = clusterUid;
         this.secret = secret;
     }
 
     String write(long queueUid, Delivery delivery) {
         ByteBuffer bytes = ByteBuffer.allocate(ID_BYTES + MAC_BYTES)
                 .put(VERSION)
-                .putLong(queueUid)
+                .putLong(clusterUid.applyAsLong(queueUid))
                 .putLong(delivery.id())
                 .putLong(delivery.entry());
         bytes.put(computeMac(bytes.array()));

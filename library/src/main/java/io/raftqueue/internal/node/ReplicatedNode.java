@@ -38,6 +38,8 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.remote.RemoteReplica;
+import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
@@ -115,7 +117,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             throw e;
         }
         this.member = backend instanceof ClusterMember local ? local : null;
-        this.receipts = new Receipts(backend::secret);
+        this.receipts = new Receipts(backend::secret, backend::clusterUid);
 
         this.fetchedHeap = HeapBudget.ofThisProcess().share();
         this.consumers = new LocalConsumers(
@@ -200,7 +202,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     public synchronized ClientService clientService() {
         ClientService service = clientService;
         if (service == null) {
-            service = new ClientService(backend, this::status, options, threads.timer, threads.readers());
+            service = new ClientService(backend, member(), options, threads.timer, threads.readers());
             clientService = service;
         }
         return service;
@@ -288,16 +290,17 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         return member == null ? clientStatus() : member.status();
     }
 
-    /** {@link NodeStatus} has no role for a client; released versions report a follower without a cluster. */
+    /** {@link NodeStatus} has no role for a client; released versions report a follower. */
     private NodeStatus clientStatus() {
         List<String> notReady = backend.notReady();
+        ServerInfo server = ((RemoteReplica) backend).serverInfo();
         return new NodeStatus(
                 id(),
-                null,
+                server.shortClusterId(),
                 lifecycle.isClosed() ? Role.SHUTDOWN : Role.FOLLOWER,
+                server.leaderId().isEmpty() ? null : server.leaderId(),
                 null,
-                null,
-                null,
+                server.leaderAddress().isEmpty() ? null : server.leaderAddress(),
                 0,
                 0,
                 0,

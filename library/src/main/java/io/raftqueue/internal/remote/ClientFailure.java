@@ -24,7 +24,11 @@ record ClientFailure(Kind kind, String text) {
         NOT_ALLOWED(5),
         MALFORMED(6),
         /** Possibly applied. A retry may reveal the outcome, later or on another server. */
-        UNKNOWN(7);
+        UNKNOWN(7),
+        /** Not applied, because the node belongs to another cluster than the client. */
+        WRONG_CLUSTER(8),
+        /** Not applied, because the request before it in the pipeline did not reach this node in time. */
+        OUT_OF_ORDER(9);
 
         final int number;
 
@@ -64,13 +68,17 @@ record ClientFailure(Kind kind, String text) {
 
     /** Returns whether a retry may succeed, later or on another server. */
     boolean isTransient() {
-        return kind == Kind.UNAVAILABLE || kind == Kind.UNKNOWN;
+        return isRetryableAndNotApplied() || kind == Kind.UNKNOWN;
+    }
+
+    boolean isRetryableAndNotApplied() {
+        return kind == Kind.UNAVAILABLE || kind == Kind.WRONG_CLUSTER || kind == Kind.OUT_OF_ORDER;
     }
 
     /** Returns the exception that a caller on a member would get. */
     RuntimeException exception() {
         return switch (kind) {
-            case UNAVAILABLE -> new NoLeaderException(text);
+            case UNAVAILABLE, WRONG_CLUSTER, OUT_OF_ORDER -> new NoLeaderException(text);
             case UNKNOWN -> new OutcomeUnknownException(text);
             case OVERLOADED -> new OverloadedException(text);
             case TOO_LARGE -> new MessageTooLargeException(text);

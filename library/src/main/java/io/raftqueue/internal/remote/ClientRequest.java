@@ -1,7 +1,10 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand.Lease;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -12,40 +15,75 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
-/** A client's request to a server. It is encoded as a version byte, followed by the output of {@link #write}. */
+/**
+ * A client's request to a server. It is encoded as the version byte, then (from version 2) a flag and the id of the
+ * cluster that the client is bound to, then the output of {@link #write}.
+ */
 public sealed interface ClientRequest {
-    /** The protocol version. A server supports every earlier version. */
-    int VERSION = 1;
+    /** The protocol of release 0.2.0. */
+    int VERSION_1 = 1;
 
-    /** The maximum number of queues in a stats request. */
+    /** The latest protocol version. A server supports every earlier version, and responds in that of the request. */
+    int VERSION = 2;
+
+    /** The maximum number of queues in a request for stats, or in a wait. */
     int MAX_QUEUES = 1_000;
 
     /**
-     * Applies commands, each only once no matter how often the request is retried.
+     * A decoded request.
+     *
+     * @param cluster the only cluster that may execute it, or null for any
+     */
+    record Envelope(int version, @Nullable UUID cluster, ClientRequest request) {}
+
+    /**
+     * Applies commands, each only once no matter how often the request is retried. Several of these can share a request
+     * number, at different positions, and be in flight together.
      *
      * @param batch its epoch is 0, its serial is the request number, and the lower half of its node id is the session
      *     id
+     * @param firstPosition the position of the first command under the request number
+     * @param after the node first waits until it has submitted the commands before this position; 0 if the client
+     *     already has their results
      */
-    record Apply(CommandBatch batch) implements ClientRequest {
-        Apply(long session, long request, CommandBatch batch) {
-            this(new CommandBatch(batch.level(), new UUID(0, session), 0, request, batch.commands()));
-        }
-
+    record Apply(CommandBatch batch, int firstPosition, int after) implements ClientRequest {
         long session() {
             return batch.node().getLeastSignificantBits();
         }
 
         @Override
-        public void write(WireWriter out) {
-            out.putByte(1).putBytes(CommandCodec.encode(batch));
+        public boolean isWrite() {
+            return true;
+        }
+
+        @Override
+        public int minVersion() {
+            return firstPosition == 0 ? VERSION_1 : VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(1);
+            if (version > VERSION_1) {
+                out.putVarint(firstPosition).putVarint(after);
+            }
+            out.putBytes(CommandCodec.encode(batch));
+        }
+
+        private static Apply read(WireReader in, int version) {
+            int max = ClientCommand.MAX_COMMANDS_PER_REQUEST;
+            int first = version == VERSION_1 ? 0 : (int) in.getVarint(0, max - 1, "first position");
+            int after = version == VERSION_1 ? 0 : (int) in.getVarint(0, first, "position to wait for");
+            return new Apply(CommandCodec.decodeRest(in), first, after);
         }
     }
 
     /** Reads the stats of these queues, reflecting everything that was acknowledged before this request. */
     record GetStats(List<String> queues) implements ClientRequest {
         @Override
-        public void write(WireWriter out) {
+        public void write(WireWriter out, int version) {
             out.putByte(2).putVarint(queues.size());
             queues.forEach(out::putString);
         }
@@ -54,7 +92,7 @@ public sealed interface ClientRequest {
     /** Like {@link GetStats}, for all queues that the client may browse. */
     record GetAllStats() implements ClientRequest {
         @Override
-        public void write(WireWriter out) {
+        public void write(WireWriter out, int version) {
             out.putByte(3);
         }
     }
@@ -62,7 +100,7 @@ public sealed interface ClientRequest {
     /** Lists up to {@code limit} messages of a queue in the given states, starting at id {@code from}. */
     record Browse(String queue, Set<StoredState> states, long from, int limit) implements ClientRequest {
         @Override
-        public void write(WireWriter out) {
+        public void write(WireWriter out, int version) {
             int bits = 0;
             for (StoredState state : states) {
                 bits |= 1 << state.number();
@@ -74,51 +112,179 @@ public sealed interface ClientRequest {
     /** Reads the body or error text of a browsed message that was too large to be included in the listing. */
     record Read(String queue, long id, long bodyQueue, long body) implements ClientRequest {
         @Override
-        public void write(WireWriter out) {
+        public void write(WireWriter out, int version) {
             out.putByte(5).putString(queue).putVarint(id).putVarint(bodyQueue).putVarint(body);
         }
     }
 
-    /** Long-polls until the queue has messages or the time has elapsed. */
-    record Await(String queue, boolean leases, long millis) implements ClientRequest {
+    /** A queue that a client waits for, and whether it wants to lease the messages rather than take them. */
+    record Watch(String queue, boolean leases) {}
+
+    /**
+     * Long-polls until one of the queues has messages, or the time has elapsed. The response has the stats of that
+     * queue. Version 1 allows only one queue.
+     */
+    record Await(List<Watch> queues, long millis) implements ClientRequest {
         @Override
-        public void write(WireWriter out) {
-            out.putByte(6).putString(queue).putFlag(leases).putVarint(millis);
+        public int minVersion() {
+            return queues.size() == 1 ? VERSION_1 : VERSION;
         }
-    }
 
-    /** Writes the kind, then the fields in order: queues as strings, and states as a bit set. */
-    void write(WireWriter out);
+        @Override
+        public long waitMillis() {
+            return millis;
+        }
 
-    default byte[] encoded() {
-        WireWriter out = new WireWriter(64);
-        out.putByte(VERSION);
-        write(out);
-        return out.toByteArray();
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(6);
+            if (version > VERSION_1) {
+                out.putVarint(queues.size());
+            }
+            queues.forEach(watch -> out.putString(watch.queue()).putFlag(watch.leases()));
+            out.putVarint(millis);
+        }
+
+        private static Await read(WireReader in, int version) {
+            int count = version == VERSION_1 ? 1 : in.getCount(1, MAX_QUEUES, 3, "number of queues");
+            List<Watch> queues = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                queues.add(new Watch(queue(in), in.getFlag()));
+            }
+            return new Await(queues, in.getNumber("time to wait"));
+        }
     }
 
     /**
-     * Decodes all of {@code bytes}. Throws {@link MalformedBytesException} unless they are a valid request of this
-     * version.
+     * Opens the session if necessary, and applies a no-op at the first position of this request number. Afterwards no
+     * earlier request of the session can be applied. If that position was already used, the response has its result.
+     *
+     * @param role the role that the client needs for {@code queue}, so that only writers can add to the log
      */
-    static ClientRequest decode(byte[] bytes) {
+    record Fence(long session, long request, ClientRole role, String queue) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(7)
+                    .putVarint(session)
+                    .putVarint(request)
+                    .putString(role.word())
+                    .putString(queue);
+        }
+
+        private static Fence read(WireReader in) {
+            long session = in.getVarint(1, Long.MAX_VALUE, "session");
+            long request = in.getVarint(1, Long.MAX_VALUE, "request");
+            ClientRole role = ClientRole.parse(in.getString(Name.MAX_LENGTH, "role"));
+            if (role == ClientRole.BROWSE) {
+                throw in.malformed("the role browse cannot open a session");
+            }
+            return new Fence(session, request, role, ClientRequest.queue(in));
+        }
+    }
+
+    /**
+     * Long-polls until the queue has messages, then applies the lease at the first position of this request number. A
+     * wait that times out writes nothing. A {@link Fence} ends the wait on any node, and recovers a lost response.
+     */
+    record AwaitLease(long session, long request, Lease lease, long millis) implements ClientRequest {
+        @Override
+        public boolean isWrite() {
+            return true;
+        }
+
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public long waitMillis() {
+            return millis;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(8).putVarint(session).putVarint(request).putString(lease.queue());
+            lease.writeNumbers(out::putVarint);
+            out.putVarint(millis);
+        }
+
+        private static AwaitLease read(WireReader in) {
+            return new AwaitLease(
+                    in.getVarint(1, Long.MAX_VALUE, "session"),
+                    in.getVarint(2, Long.MAX_VALUE, "request"),
+                    new Lease(
+                            queue(in),
+                            in.getSmallNumber("messages to lease"),
+                            in.getNumber("bytes to lease"),
+                            in.getNumber("lease"),
+                            in.getNumber("secret")),
+                    in.getNumber("time to wait"));
+        }
+    }
+
+    /** Whether it can change a queue. */
+    default boolean isWrite() {
+        return false;
+    }
+
+    /** The oldest protocol version that can express this request. */
+    default int minVersion() {
+        return VERSION_1;
+    }
+
+    /** How long a server may hold this request before it responds; 0 unless it is a long poll. */
+    default long waitMillis() {
+        return 0;
+    }
+
+    /** Writes the kind, then the fields in order: queues as strings, and states as a bit set. */
+    void write(WireWriter out, int version);
+
+    /** @param cluster see {@link Envelope#cluster}; version 1 omits it */
+    default byte[] encode(int version, @Nullable UUID cluster) {
+        WireWriter out = new WireWriter(32);
+        out.putByte(version);
+        if (version > VERSION_1) {
+            out.putFlag(cluster != null);
+            if (cluster != null) {
+                out.putUuid(cluster);
+            }
+        }
+        write(out, version);
+        return out.toByteArray();
+    }
+
+    /** Decodes all of {@code bytes}. Throws {@link MalformedBytesException} unless they are a valid request. */
+    static Envelope decode(byte[] bytes) {
         WireReader in = new WireReader("request of a client", bytes);
         int version = in.getByte();
-        if (version != VERSION) {
+        if (version < VERSION_1 || version > VERSION) {
             throw in.malformed("version " + version
                     + " is not supported by this release: use a client that is not newer than its servers");
         }
+        UUID cluster = version > VERSION_1 && in.getFlag() ? in.getUuid() : null;
         ClientRequest request = switch (in.getByte()) {
-            case 1 -> new Apply(CommandCodec.decodeRest(in));
+            case 1 -> Apply.read(in, version);
             case 2 -> new GetStats(queues(in));
             case 3 -> new GetAllStats();
             case 4 -> new Browse(queue(in), states(in.getByte()), in.getNumber("first id"), in.getSmallNumber("limit"));
             case 5 -> new Read(queue(in), in.getNumber("id"), in.getNumber("body queue"), in.getNumber("id of a body"));
-            case 6 -> new Await(queue(in), in.getFlag(), in.getNumber("time to wait"));
+            case 6 -> Await.read(in, version);
+            case 7 -> Fence.read(in);
+            case 8 -> AwaitLease.read(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
+        if (version < request.minVersion()) {
+            throw in.malformed("its kind does not exist in version " + version);
+        }
         in.end();
-        return request;
+        return new Envelope(version, cluster, request);
     }
 
     private static String queue(WireReader in) {

@@ -22,19 +22,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param level see {@link QueueBackend#formatLevel}
  * @param secret see {@link QueueBackend#secret}
- * @param leader the HTTP address of the leader, or empty if it is unknown
+ * @param waitedMillis how long the server held the request before it submitted its commands; 0 in version 1
  * @param statusLine the server's one-line status; empty unless this responds to a stats request
  * @param queues the current stats of the queues in the request; null for a queue that does not exist
  * @param results one per command; null where the command failed
- * @param failures keyed by command position. Other requests use 0, and a stats request also uses the 1-based position
- *     of a queue
+ * @param failures keyed by command position. Other requests use 0, and a request about several queues also uses the
+ *     1-based position of a queue
  * @param bodies the bodies of the fetched or browsed messages
  * @param messages the browsed messages
  */
 record ProtocolResponse(
         int level,
         long secret,
-        String leader,
+        ServerInfo server,
+        long waitedMillis,
         String statusLine,
         Map<String, @Nullable ReplicatedQueueStats> queues,
         List<@Nullable Result> results,
@@ -53,18 +54,18 @@ record ProtocolResponse(
     private static final int MAX_TEXT_LENGTH = 1 << 16;
     private static final Result NONE = new Result.Done();
 
-    byte[] encoded() {
+    byte[] encode(int version) {
         long size = 256 + 64L * queues.size() + 8L * results.size();
         for (Body body : bodies) {
             size += 24 + body.bytes().length;
         }
         WireWriter out = new WireWriter((int) Math.min(size, Integer.MAX_VALUE / 2));
-        out.putByte(ClientRequest.VERSION)
-                .putByte(level)
-                .putVarint(secret)
-                .putString(leader)
-                .putString(statusLine)
-                .putVarint(queues.size());
+        out.putByte(version).putByte(level).putVarint(secret);
+        server.write(out, version);
+        if (version > ClientRequest.VERSION_1) {
+            out.putVarint(waitedMillis);
+        }
+        out.putString(statusLine).putVarint(queues.size());
         queues.forEach((name, stats) -> {
             out.putFlag(stats != null);
             if (stats == null) {
@@ -106,12 +107,13 @@ record ProtocolResponse(
     static ProtocolResponse decode(byte[] bytes) {
         WireReader in = new WireReader("response to a client", bytes);
         int version = in.getByte();
-        if (version != ClientRequest.VERSION) {
+        if (version < ClientRequest.VERSION_1 || version > ClientRequest.VERSION) {
             throw in.malformed("version " + version + " is not supported by this release");
         }
         int level = in.getByte();
         long secret = in.getNumber("secret");
-        String leader = in.getString(MAX_TEXT_LENGTH, "address of the leader");
+        ServerInfo server = ServerInfo.read(in, version);
+        long waitedMillis = version == ClientRequest.VERSION_1 ? 0 : in.getNumber("time waited");
         String statusLine = in.getString(MAX_TEXT_LENGTH, "status");
         Map<String, @Nullable ReplicatedQueueStats> queues = new LinkedHashMap<>();
         for (int remaining = in.getCount(0, Integer.MAX_VALUE, 2, "number of queues"); remaining > 0; remaining--) {
@@ -138,7 +140,8 @@ record ProtocolResponse(
         }
         QueueBackend.Messages messages = in.getFlag() ? messages(in) : null;
         in.end();
-        return new ProtocolResponse(level, secret, leader, statusLine, queues, results, failures, bodies, messages);
+        return new ProtocolResponse(
+                level, secret, server, waitedMillis, statusLine, queues, results, failures, bodies, messages);
     }
 
     private static QueueBackend.Messages messages(WireReader in) {

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.remote.Servers.ServerReply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -76,16 +76,23 @@ final class QueueStatsCache {
     }
 
     /**
-     * Handles a long-poll response. Its stats are accepted if they show messages, even though that server may lag
-     * behind another.
+     * Handles a long-poll response, and returns the queues that have messages. Their stats are accepted even though that
+     * server may lag behind another.
      */
-    void onArrival(ServerReply reply) {
+    List<String> acceptArrivals(ServerReply reply) {
+        List<String> arrived = new ArrayList<>(1);
         reply.response().queues().forEach((queue, stats) -> {
             if (stats != null && stats.available(false) > 0) {
                 cache.put(queue, new CachedStats(stats, reply.requestedAt()));
+                arrived.add(queue);
             }
-            notifyListeners(queue);
         });
+        return arrived;
+    }
+
+    /** Forgets everything, because the client has moved to another cluster. */
+    void clear() {
+        cache.clear();
     }
 
     void notifyListeners(String queue) {

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.remote.Servers.ServerReply;
 import io.raftqueue.internal.replica.call.OpenCall;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -76,8 +75,8 @@ final class ReadBarrierBatcher {
             }
         }
         var unused = servers.sendAsync(
+                        new Exchange(null),
                         new ClientRequest.GetStats(List.copyOf(positions.keySet())),
-                        0,
                         () -> !batch.stream().allMatch(each -> each.call.isDone()))
                 .whenComplete((reply, failure) -> {
                     try {

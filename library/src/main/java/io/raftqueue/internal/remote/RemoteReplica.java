@@ -2,7 +2,6 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
-import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -11,12 +10,12 @@ import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
-import io.raftqueue.internal.remote.Servers.ServerReply;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
@@ -32,8 +31,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -41,14 +42,18 @@ import org.jspecify.annotations.Nullable;
 /** The backend of a client, which reaches the cluster through its servers. */
 public final class RemoteReplica implements QueueBackend {
     private static final long TICK_MILLIS = 20;
-    private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long LONG_POLL_MILLIS = 8_000;
+    private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
     /**
      * A long poll looks the same as a dead server. A periodic stats request distinguishes them, and also finds
      * messages.
      */
     private static final long PROBE_INTERVAL_MILLIS = 2_000;
+
+    /** An application that has asked whether the client is ready will ask again, so probes continue for this long. */
+    private static final long HEALTH_CHECKS_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    private static final long MIN_HEALTH_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Reading stats older than this triggers a refresh. */
     private static final long MAX_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -59,14 +64,17 @@ public final class RemoteReplica implements QueueBackend {
     private final ScheduledThreadPoolExecutor timer;
     private final OpenCalls calls;
     private final Lifecycle lifecycle = new Lifecycle();
+    private final ClientThreads threads;
     private final Servers servers;
     private final QueueStatsCache queues = new QueueStatsCache();
     private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
     private final RequestSender requests;
     private final ReadBarrierBatcher readBarriers;
+    private final WaitingLeases waitingLeases;
+    private final QueueWatcher watcher;
     private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
             new CopyOnWriteArrayList<>();
-    private final Set<String> awaited = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean checkingHealth = new AtomicBoolean();
     private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
 
     /**
@@ -77,6 +85,9 @@ public final class RemoteReplica implements QueueBackend {
 
     private volatile long secret;
     private volatile String serverStatus = "";
+    private volatile long healthCheckedAt = System.nanoTime() - MIN_HEALTH_CHECK_INTERVAL_NANOS;
+    private volatile long healthWantedUntil = System.nanoTime();
+    private volatile @Nullable Long shutdownDeadline;
 
     /**
      * Creates a backend that connects on first use.
@@ -99,25 +110,62 @@ public final class RemoteReplica implements QueueBackend {
                 1, DaemonThreads.named("raftqueue-" + name + "-deadlines"), new ThreadPoolExecutor.DiscardPolicy());
         timer.setRemoveOnCancelPolicy(true);
         this.calls = new OpenCalls(name, heap);
-        this.servers = new Servers("raftqueue-" + name, servers, tls, token, timer);
-        this.requests = new RequestSender(this.servers, lifecycle, queues::stats, reply -> {
-            bodies.received(reply.response());
-            onResponse(reply);
-        });
+        this.threads = new ClientThreads("raftqueue-" + name + "-http");
+        this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, timer);
+        this.requests = new RequestSender(this.servers, lifecycle, threads, this::onFetchResponse);
         this.readBarriers = new ReadBarrierBatcher(this.servers, this::onResponse);
+        this.waitingLeases = new WaitingLeases(this.servers, lifecycle, threads, timer, queues, this::onFetchResponse);
+        this.watcher = new QueueWatcher(
+                this.servers,
+                lifecycle,
+                timer,
+                queues,
+                waitingLeases::onArrival,
+                (queue, reason) -> rejectionListeners.forEach(each -> each.accept(queue, reason)));
         var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(() -> calls.tick(System.nanoTime(), this::describeState)),
-                TICK_MILLIS,
-                TICK_MILLIS,
-                TimeUnit.MILLISECONDS);
+                DaemonThreads.repeatable(this::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
         var unusedToo = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(() -> awaited.forEach(this::refresh)),
+                DaemonThreads.repeatable(this::probe),
                 PROBE_INTERVAL_MILLIS,
                 PROBE_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
-        DaemonThreads.named("raftqueue-" + name + "-requests")
-                .newThread(requests::run)
-                .start();
+    }
+
+    private void tick() {
+        calls.tick(System.nanoTime(), this::describeState);
+        if (requests.tick()) {
+            checkHealth(); // tells a request that cannot pass from an outage
+        }
+    }
+
+    private void probe() {
+        watcher.queues().forEach(this::refresh);
+        waitingLeases.queues().forEach(this::refresh);
+        if (System.nanoTime() - healthWantedUntil < 0) {
+            checkHealth();
+        }
+    }
+
+    /** Contacts a server in the background, unless the client knows from recent requests that it is healthy. */
+    private void checkHealth() {
+        long now = System.nanoTime();
+        boolean known = servers.lastError().isEmpty() && now - servers.respondedAt() < MIN_HEALTH_CHECK_INTERVAL_NANOS;
+        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS && !checkingHealth.getAndSet(true)) {
+            healthCheckedAt = now;
+            var unused = requestStats(null, now + deadline.toNanos())
+                    .whenComplete((done, failure) -> checkingHealth.set(false));
+        }
+    }
+
+    private void forgetCluster() {
+        secret = 0;
+        serverStatus = "";
+        queues.clear();
+    }
+
+    private void onFetchResponse(ServerReply reply) {
+        bodies.received(reply.response());
+        onResponse(reply);
     }
 
     private void onResponse(ServerReply reply) {
@@ -133,7 +181,6 @@ public final class RemoteReplica implements QueueBackend {
         }
         if (!response.statusLine().isEmpty()) {
             serverStatus = response.statusLine();
-            servers.prefer(response.leader());
         }
     }
 
@@ -145,11 +192,26 @@ public final class RemoteReplica implements QueueBackend {
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
-        var call = new RequestSender.CommandCall(command, late, deadlineNanos);
+        var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
         if (calls.admit(call) && !requests.add(call)) {
             call.reject(closedException());
         }
         return call.caller;
+    }
+
+    @Override
+    public boolean hasPendingCallsOnThisThread() {
+        return requests.hasPendingCallsOnThisThread();
+    }
+
+    @Override
+    public long clusterUid(long queueUid) {
+        return ClusterEpochs.untag(queueUid, servers.binding.epoch().number());
+    }
+
+    /** Returns what the last response said about the cluster. */
+    public ServerInfo serverInfo() {
+        return servers.info();
     }
 
     @Override
@@ -214,8 +276,8 @@ public final class RemoteReplica implements QueueBackend {
     /** Sends a read-only request. */
     private CompletableFuture<ServerReply> sendReadOnly(ClientRequest request, long nanos) {
         long end = System.nanoTime() + nanos;
-        CompletableFuture<ServerReply> response =
-                servers.sendAsync(request, 0, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
+        CompletableFuture<ServerReply> response = servers.sendAsync(
+                new Exchange(null), request, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
         // An attempt on an unresponsive server may take far longer.
         Future<?> late = timer.schedule(
                 () -> response.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
@@ -293,39 +355,27 @@ public final class RemoteReplica implements QueueBackend {
         queues.listeners.add(listener);
     }
 
-    /** Long-polls a server, once per queue. Afterwards the listeners check whether callers are still waiting. */
     @Override
     public void watchQueue(String queue, boolean leases) {
-        if (lifecycle.isStopped() || !awaited.add(queue)) {
-            return;
+        if (!leases || !waitingLeases.isPolling(queue)) {
+            watcher.watch(queue, leases);
         }
-        var unused = servers.sendAsync(
-                        new ClientRequest.Await(queue, leases, LONG_POLL_MILLIS),
-                        LONG_POLL_MILLIS,
-                        () -> !lifecycle.isStopped())
-                .whenComplete((reply, failure) -> {
-                    awaited.remove(queue);
-                    ClientFailure rejection =
-                            reply == null ? null : reply.response().failures().get(0);
-                    Throwable cause = rejection == null ? failure : rejection.exception();
-                    if (cause == null) {
-                        queues.onArrival(reply);
-                    } else if (cause instanceof NotAllowedException) {
-                        rejectionListeners.forEach(each ->
-                                each.accept(queue, () -> new NotAllowedException(String.valueOf(cause.getMessage()))));
-                    } else {
-                        notifyLater(queue);
-                    }
-                });
+    }
+
+    @Override
+    public boolean leasesOnArrival() {
+        return true;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Result> leaseOnArrival(
+            DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
+        return waitingLeases.start(lease, maxWaitNanos, onLeased, late);
     }
 
     @Override
     public void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener) {
         rejectionListeners.add(listener);
-    }
-
-    private void notifyLater(String queue) {
-        var unused = timer.schedule(() -> queues.notifyListeners(queue), 1, TimeUnit.SECONDS);
     }
 
     @Override
@@ -335,6 +385,8 @@ public final class RemoteReplica implements QueueBackend {
 
     @Override
     public List<String> notReady() {
+        healthWantedUntil = System.nanoTime() + HEALTH_CHECKS_NANOS;
+        checkHealth();
         String lastError = servers.lastError();
         return lastError.isEmpty() ? List.of() : List.of(lastError);
     }
@@ -352,15 +404,24 @@ public final class RemoteReplica implements QueueBackend {
     }
 
     @Override
+    public long beginShutdown() {
+        Long begun = shutdownDeadline;
+        long end = begun == null ? System.nanoTime() + SHUTDOWN_TIMEOUT_NANOS : begun;
+        shutdownDeadline = end;
+        return end;
+    }
+
+    @Override
     public void close() {
         if (!lifecycle.beginClose()) {
             lifecycle.awaitClosed();
             return;
         }
         try {
-            requests.close(DRAIN_TIMEOUT_NANOS, this::closedException);
+            requests.close(beginShutdown(), this::closedException);
             calls.close(this::closedException); // first, because it knows which calls may have been applied
             servers.close();
+            threads.close();
             timer.shutdownNow();
             heap.close();
         } finally {

@@ -1,127 +1,68 @@
 package io.raftqueue.internal.remote;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.ClosedException;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandBatch;
-import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.queue.Result;
-import io.raftqueue.internal.remote.Servers.ServerReply;
-import io.raftqueue.internal.replica.call.OpenCall;
-import java.security.SecureRandom;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Sends a client's commands in call order. All queued commands are batched into one request, and the next request
- * starts when it completes. A request is retried under the same number, so the state machine applies it only once.
+ * Sends a client's commands through its {@link Lane}s, and owns their lock. A request is retried under the same numbers,
+ * so the state machine applies it only once.
  *
- * <p>A dedicated thread sends the requests. It completes callers without holding the lock, because callers add commands
- * while holding their own locks.
+ * <p>Each request in flight has a thread. It makes the first attempt at once, then waits until its request is the
+ * oldest of the lane, retries it if necessary, and completes its callers. It does so without the lock, because callers
+ * add commands while holding their own locks.
  */
 final class RequestSender {
-    private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-
-    /** A pending command. */
-    static final class CommandCall extends OpenCall<Result> {
-        private static final long serialVersionUID = 1L;
-
-        private final transient Command command;
-
-        CommandCall(Command command, Consumer<@Nullable Result> late, long deadline) {
-            this(command, CommandCodec.encodedSize(command), late, deadline);
-        }
-
-        private CommandCall(Command command, int size, Consumer<@Nullable Result> late, long deadline) {
-            super(
-                    new CompletableFuture<>(),
-                    late,
-                    size,
-                    command.bodies() > 0 ? size : 0,
-                    true,
-                    deadline,
-                    System.nanoTime());
-            this.command = command;
-        }
-    }
+    private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
 
     private final Servers servers;
     private final Lifecycle lifecycle;
-    private final Function<String, @Nullable ReplicatedQueueStats> stats;
+    private final Executor threads;
     private final Consumer<ServerReply> onResponse;
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition batchReady = lock.newCondition();
     private final Condition idle = lock.newCondition();
 
     @GuardedBy("lock")
-    private final ArrayDeque<CommandCall> waiting = new ArrayDeque<>();
+    private final List<Lane> lanes;
 
-    /** The number of calls that the sender thread is waiting for. */
-    @GuardedBy("lock")
-    private int expected = 1;
-
-    /** Whether a request is in flight. */
-    @GuardedBy("lock")
-    private boolean inFlight;
-
-    // The fields below are confined to the sender thread.
-    private long session = newSession();
-    private long request;
-
-    /** Whether the cluster has applied any command of this session. Until then it accepts only request 1. */
-    private boolean sessionEstablished;
-
-    /** The calls sent under the current request number, by position, while servers report it as not applied. */
-    private List<CommandCall> deferred = List.of();
-
-    /** The number of consecutive requests that no server could apply. */
-    private int consecutiveFailures;
-
-    private long lingerDeadline;
+    /** Used under the lock, except where its Javadoc allows otherwise. */
+    private final CallOrder order;
 
     /**
-     * The size limit of a multi-command request. It is lowered if a proxy rejects a request, so that commands that fit
-     * do not fail.
-     */
-    private int maxRequestBytes = 1 << 20;
-
-    /**
-     * Creates the sender of one client. Nothing is sent until a thread calls {@link #run}.
-     *
      * @param lifecycle the client's lifecycle, which {@link #close} stops
-     * @param stats returns the cached stats of a queue
      * @param onResponse receives each response before the callers do
      */
-    RequestSender(
-            Servers servers,
-            Lifecycle lifecycle,
-            Function<String, @Nullable ReplicatedQueueStats> stats,
-            Consumer<ServerReply> onResponse) {
+    RequestSender(Servers servers, Lifecycle lifecycle, Executor threads, Consumer<ServerReply> onResponse) {
         this.servers = servers;
         this.lifecycle = lifecycle;
-        this.stats = stats;
+        this.threads = threads;
         this.onResponse = onResponse;
+        List<Lane> all = new ArrayList<>();
+        while (all.size() < CallOrder.LANES) {
+            all.add(new Lane(servers, lock.newCondition(), lock.newCondition()));
+        }
+        this.lanes = all;
+        this.order = new CallOrder(all);
     }
 
-    private static long newSession() {
-        return 1 + (new SecureRandom().nextLong() >>> 2);
+    boolean hasPendingCallsOnThisThread() {
+        return order.hasPendingCallsOnThisThread();
     }
 
     /**
@@ -135,9 +76,12 @@ final class RequestSender {
                 return false;
             }
             call.enqueue();
-            waiting.add(call);
-            if (waiting.size() == expected) {
-                batchReady.signal();
+            long now = System.nanoTime();
+            Lane lane = order.assign(call, now);
+            if (call.dependencies != null) {
+                wakeAll(now);
+            } else if (lane.isAffectedBy(call)) {
+                wake(lane, now);
             }
             return true;
         } finally {
@@ -145,230 +89,373 @@ final class RequestSender {
         }
     }
 
-    /** Sends requests one at a time until the sender is closed. */
-    void run() {
-        Runnable one = DaemonThreads.repeatable(this::sendNext);
-        while (!lifecycle.isStopped()) {
-            one.run();
-        }
-    }
-
-    private void sendNext() {
-        List<CommandCall> packed = next();
-
-        packed.removeIf(call -> !call.begin());
-        if (packed.isEmpty()) {
-            deferred = List.of();
-            return;
-        }
-        long startNanos = System.nanoTime();
-        ServerReply reply;
-        try {
-            reply = apply(packed);
-        } catch (Servers.NotApplied e) {
-            requeue(packed);
-            return;
-        } catch (RuntimeException | Error e) {
-            if (e instanceof MessageTooLargeException && packed.size() > 1) {
-                maxRequestBytes = packed.stream().mapToInt(call -> call.size).sum() / 2;
-                requeue(packed);
-            } else {
-                deferred = List.of();
-                packed.forEach(call -> fail(call, failure(e)));
-            }
-            return;
-        }
-        deferred = List.of();
-        consecutiveFailures = 0;
-        updateLinger(packed.size(), System.nanoTime() - startNanos);
-        try {
-            onResponse.accept(reply);
-        } finally { // otherwise fetched messages would be lost
-            completeCalls(packed, reply);
-        }
-    }
-
     /**
-     * Sets the linger time. A request costs far more than a command, and callers often call again right after a
-     * response, so the next request waits for them for up to half the last round trip. Otherwise they would alternate
-     * with the callers that are already queued.
+     * Aborts requests that nobody needs if others wait behind them, and releases calls that timed out in a queue. Returns
+     * whether a request is failing.
      */
-    private void updateLinger(int completed, long tookNanos) {
-        lingerDeadline = System.nanoTime() + Math.min(MAX_LINGER_NANOS, tookNanos / 2);
+    boolean tick() {
+        List<CommandCall> done = new ArrayList<>(0);
+        boolean failing = false;
         lock.lock();
         try {
-            expected = Math.min(ClientCommand.MAX_COMMANDS_PER_REQUEST, waiting.size() + completed);
+            for (Lane lane : lanes) {
+                for (CommandCall call = lane.pollDone(order); call != null; call = lane.pollDone(order)) {
+                    done.add(call);
+                }
+                failing |= lane.isFailing();
+                LaneRequest oldest = lane.inFlight.peek();
+                if (oldest != null && oldest.isUnwanted() && (lane.inFlight.size() > 1 || hasWaitingCalls())) {
+                    oldest.exchange.abort();
+                }
+            }
+            wakeAll(System.nanoTime());
         } finally {
             lock.unlock();
         }
+        done.forEach(CommandCall::discardIfDone);
+        return failing;
     }
 
-    /** Waits for the calls of the next request. Returns an empty list if the sender is closed. */
-    private List<CommandCall> next() {
+    private boolean hasWaitingCalls() {
         lock.lock();
         try {
-            inFlight = false;
-            if (waiting.isEmpty()) {
-                idle.signalAll();
+            for (Lane lane : lanes) {
+                if (!lane.waiting.isEmpty()) {
+                    return true;
+                }
             }
-            for (long remaining = lingerDeadline - System.nanoTime();
-                    remaining > 0 && waiting.size() < expected && !lifecycle.isStopped(); ) {
-                remaining = batchReady.awaitNanos(remaining);
-            }
-            expected = 1;
-            while (waiting.isEmpty() && !lifecycle.isStopped()) {
-                batchReady.await();
-            }
-            inFlight = true;
-            return pack();
-        } catch (InterruptedException e) {
-            return new ArrayList<>(); // callers depend on this thread, so only close() stops it
+            return false;
         } finally {
             lock.unlock();
         }
     }
 
     @GuardedBy("lock")
-    private List<CommandCall> pack() {
-        List<CommandCall> packed = new ArrayList<>();
-        int bytes = 0;
-        long responseBytes = 0;
-        while (!waiting.isEmpty() && packed.size() < ClientCommand.MAX_COMMANDS_PER_REQUEST) {
-            CommandCall call = waiting.element();
-            responseBytes += ClientService.estimateBytes(call.command, stats);
-            if (!packed.isEmpty()
-                    && (bytes + call.size > maxRequestBytes || responseBytes > ClientService.MAX_FETCH_BYTES)) {
-                break;
-            }
-            packed.add(call);
-            waiting.remove();
-            bytes += call.size;
-        }
-        return packed;
+    private long nanosUntilReady(Lane lane, long now) {
+        return lane.nanosUntilReady(order, lane.needsFence() && hasWaitingCalls(), now);
     }
 
-    private ServerReply apply(List<CommandCall> packed) {
-        List<Command> commands = packed.stream().map(call -> call.command).toList();
-        var batch = new CommandBatch(CommandCodec.level(commands), new UUID(0, 0), 0, 1, commands);
-        if (!continuesDeferred(packed)) {
-            session = sessionEstablished ? session : newSession();
-            request = sessionEstablished ? request + 1 : 1;
-            deferred = packed;
-        } else if (packed.size() > deferred.size()) {
-            deferred = packed;
+    @GuardedBy("lock")
+    private void wakeAll(long now) {
+        boolean allIdle = true;
+        for (Lane lane : lanes) {
+            wake(lane, now);
+            allIdle &= lane.isIdle();
         }
-        while (true) {
-            ServerReply reply =
-                    servers.send(new ClientRequest.Apply(session, request, batch), 0, () -> !lifecycle.isStopped());
-            if (!isSessionExpired(reply)) {
-                sessionEstablished |= reply.response().results().stream().anyMatch(Objects::nonNull);
-                return reply;
-            }
-            sessionEstablished = false;
-            session = newSession();
-            request = 1;
-            if (reply.attempts() > 1) { // after a single rejected attempt it was definitely not applied, so retry
-                return reply;
-            }
+        if (allIdle) {
+            idle.signalAll();
         }
     }
 
-    /**
-     * Returns whether these calls may reuse the number of the rejected request, which requires the same positions. A
-     * load balancer may have sent that request to another node first, and a new call would then get an old call's
-     * result.
-     */
-    private boolean continuesDeferred(List<CommandCall> packed) {
-        int both = Math.min(deferred.size(), packed.size());
-        return both > 0 && deferred.subList(0, both).equals(packed.subList(0, both));
-    }
-
-    /** Requeues calls that were not applied at the head of the queue. */
-    private void requeue(List<CommandCall> packed) {
-        lock.lock();
+    /** Makes sure that a thread attends to the lane's next request. */
+    @GuardedBy("lock")
+    private void wake(Lane lane, long now) {
+        if (lifecycle.isStopped() || nanosUntilReady(lane, now) == Lane.NEVER) {
+            return;
+        }
+        if (lane.senders > lane.inFlight.size()) {
+            lane.ready.signal();
+            return;
+        }
         try {
-            for (int i = packed.size() - 1; i >= 0; i--) {
-                CommandCall call = packed.get(i);
-                if (call.requeue()) {
-                    waiting.addFirst(call);
+            threads.execute(() -> serve(lane));
+            lane.senders++;
+        } catch (OverloadedException e) {
+            LOG.debug("no thread could be started for a request; the next tick tries again", e);
+        }
+    }
+
+    private void serve(Lane lane) {
+        try {
+            for (LaneRequest request = next(lane); request != null; request = next(lane)) {
+                if (request.fenceFor == null) {
+                    send(lane, request);
+                } else {
+                    fence(lane, request, request.fenceFor);
                 }
             }
         } finally {
+            lock.lock();
+            try {
+                lane.senders--;
+                wake(lane, System.nanoTime());
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Waits for the lane's next request. Returns null if there is none in sight. */
+    private @Nullable LaneRequest next(Lane lane) {
+        lock.lock();
+        try {
+            while (!lifecycle.isStopped() && lane.senders <= lane.inFlight.size() + 1) {
+                discardDone(lane);
+                long now = System.nanoTime();
+                long nanos = nanosUntilReady(lane, now);
+                LaneRequest request = nanos == 0 ? lane.start(order, now) : null;
+                if (request != null) {
+                    wake(lane, now);
+                    return request;
+                } else if (nanos == Lane.NEVER) {
+                    nanos = lane.nanosToLinger(now);
+                    if (nanos <= 0) {
+                        break;
+                    }
+                }
+                long unused = lane.ready.awaitNanos(nanos);
+            }
+            return null;
+        } catch (InterruptedException closing) {
+            return null;
+        } finally {
             lock.unlock();
         }
-        // Fail over immediately, and back off once all servers have been tried.
-        consecutiveFailures++;
-        if (consecutiveFailures % servers.count() == 0) {
-            servers.backOff(Math.min(500, 10L << Math.min(6, consecutiveFailures / servers.count())));
-        }
     }
 
-    /**
-     * Fails a call. After an unknown outcome the caller expects a late result, so this also reports that none will
-     * come.
-     */
-    private static void fail(CommandCall call, RuntimeException cause) {
-        if (!call.caller.completeExceptionally(cause) || cause instanceof OutcomeUnknownException) {
-            call.completeLate(null);
-        }
-    }
-
-    private static RuntimeException failure(Throwable failure) {
-        return failure instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(failure);
-    }
-
-    /** Returns whether the state machine has expired the session, and so rejects all its commands. */
-    private static boolean isSessionExpired(ServerReply reply) {
-        for (Result result : reply.response().results()) {
-            if (result instanceof Result.Refused refused && refused.reason() == Result.Refusal.NO_SUCH_SESSION) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private void completeCalls(List<CommandCall> packed, ServerReply reply) {
-        for (int i = 0; i < packed.size(); i++) {
-            CommandCall call = packed.get(i);
-            ClientFailure rejection = reply.response().failures().get(i);
-            Result result = reply.response().results().get(i);
-            if (rejection != null) {
-                fail(call, reply.attempts() > 1 ? Servers.rejectedOnRetry(rejection.text()) : rejection.exception());
-            } else if (result == null) {
-                call.fail(new IllegalStateException("a server omitted a result"));
-            } else if (result instanceof Result.Refused refused
-                    && (refused.reason() == Result.Refusal.NO_SUCH_SESSION
-                            || refused.reason() == Result.Refusal.REQUEST_OVER)) {
-                fail(
-                        call,
-                        new OutcomeUnknownException("outcome unknown: it was sent " + reply.attempts()
-                                + " times, and the cluster no longer has its result; it may have been applied"));
-            } else if (result instanceof Result.Refused refused && refused.reason() == Result.Refusal.PASSED_OVER) {
-                call.fail(ClientService.skippedException());
-            } else if (!call.caller.complete(result)) {
-                call.completeLate(result);
+    /** Releases the lock while it notifies the callers. */
+    @GuardedBy("lock")
+    private void discardDone(Lane lane) {
+        for (CommandCall call = lane.pollDone(order); call != null; call = lane.pollDone(order)) {
+            wakeAll(System.nanoTime());
+            lock.unlock();
+            try {
+                call.discardIfDone();
+            } finally {
+                lock.lock();
             }
         }
     }
 
     /**
-     * Waits up to the given time for all calls to complete, then stops sending and fails the calls that were not sent.
+     * The outcome of an attempt. If both values are null, it may be repeated.
+     *
+     * @param retryNow whether a retry needs no backoff, because no server has failed
      */
-    void close(long nanos, Supplier<RuntimeException> notApplied) {
-        for (CommandCall call : finish(nanos, notApplied)) {
+    private record Outcome(
+            @Nullable ServerReply reply, @Nullable RuntimeException failure, boolean retryNow) {
+        boolean isFinal() {
+            return reply != null || failure != null;
+        }
+    }
+
+    private void send(Lane lane, LaneRequest request) {
+        Outcome outcome = attempt(lane, request);
+        if (!awaitOldest(lane, request)) {
+            return;
+        }
+        while (!rollBack(lane, request, outcome)) {
+            if (outcome.isFinal() || lifecycle.isStopped() || request.shouldGiveUp()) {
+                finish(lane, request, outcome);
+                return;
+            }
+            request.exchange.backOff(outcome.retryNow ? 0 : servers.backoffNanos(request.exchange.attempts));
+            outcome = attempt(lane, request);
+        }
+    }
+
+    private Outcome attempt(Lane lane, LaneRequest request) {
+        Outcome outcome;
+        boolean retryable;
+        LaneSession.State session = null;
+        try {
+            ServerReply reply = servers.attempt(request.exchange, request.toClientRequest());
+            session = LaneRequest.sessionState(reply);
+            outcome = new Outcome(reply, null, true);
+            retryable = session == LaneSession.State.EXPIRED;
+        } catch (AttemptFailure e) {
+            if (e.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
+                servers.roundTrips.suspendPipelining(System.nanoTime());
+            }
+            outcome = new Outcome(
+                    null, null, e.kind == AttemptFailure.Kind.OUT_OF_ORDER || e.kind == AttemptFailure.Kind.ABORTED);
+            retryable = true;
+        } catch (ClusterBinding.ClusterChangedException e) {
+            outcome = new Outcome(null, request.abandoned(String.valueOf(e.getMessage())), true);
+            retryable = true;
+        } catch (RuntimeException | Error e) {
+            RuntimeException failure =
+                    e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+            boolean unknown = request.exchange.maybeApplied && !(e instanceof OutcomeUnknownException);
+            outcome = new Outcome(null, unknown ? Server.rejectedOnRetry(String.valueOf(e)) : failure, true);
+            retryable = e instanceof MessageTooLargeException && request.calls.size() > 1;
+        }
+        lock.lock();
+        try {
+            if (session != null) {
+                lane.session.update(request.session, session);
+            }
+            if (outcome.failure instanceof MessageTooLargeException && retryable) {
+                lane.size.onTooLarge(request.bytes);
+            }
+            if (outcome.reply == null || retryable) {
+                lane.onAttemptFailed();
+            }
+            request.stage = retryable && !request.exchange.maybeApplied
+                    ? LaneRequest.Stage.NOT_APPLIED
+                    : LaneRequest.Stage.ATTEMPTED;
+            lane.progress.signalAll();
+        } finally {
+            lock.unlock();
+        }
+        return outcome;
+    }
+
+    /** Returns false if an older request has rolled this one back. */
+    private boolean awaitOldest(Lane lane, LaneRequest request) {
+        lock.lock();
+        try {
+            while (request.stage != LaneRequest.Stage.ROLLED_BACK && lane.inFlight.peek() != request) {
+                lane.progress.awaitUninterruptibly();
+            }
+            return request.stage != LaneRequest.Stage.ROLLED_BACK;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Queues the calls in flight again if none of them was applied, so that they can time out as "not applied", be split,
+     * or use a new session.
+     */
+    private boolean rollBack(Lane lane, LaneRequest oldest, Outcome outcome) {
+        lock.lock();
+        try {
+            if (oldest.stage != LaneRequest.Stage.NOT_APPLIED) {
+                return false;
+            }
+            while (lane.inFlight.stream().anyMatch(each -> each.stage == LaneRequest.Stage.FIRST_ATTEMPT)) {
+                lane.progress.awaitUninterruptibly();
+            }
+            if (lifecycle.isStopped()
+                    || lane.inFlight.stream().anyMatch(each -> each.stage != LaneRequest.Stage.NOT_APPLIED)) {
+                return false;
+            }
+            lane.rollBack(!outcome.retryNow, System.nanoTime());
+            lane.progress.signalAll();
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void finish(Lane lane, LaneRequest request, Outcome outcome) {
+        long tookNanos = System.nanoTime() - request.exchange.startedAt;
+        ServerReply reply = outcome.reply;
+        int queued;
+        lock.lock();
+        try {
+            lane.resolve(request, reply == null && request.exchange.maybeApplied);
+            if (reply != null && request.exchange.attempts == 1) {
+                lane.size.onResponse(request.bytes, tookNanos);
+            }
+            queued = lane.waiting.size();
+        } finally {
+            lock.unlock();
+        }
+        try {
+            if (reply != null) {
+                publish(reply);
+                request.complete(reply);
+            } else if (outcome.failure != null) {
+                request.fail(outcome.failure);
+            } else {
+                request.fail(request.abandoned(
+                        lifecycle.isStopped()
+                                ? "the client was closed before a server responded"
+                                : "the request did not get through, and the last error was " + servers.lastError()));
+            }
+        } finally {
+            end(lane, request, queued, tookNanos);
+        }
+    }
+
+    /** The callers must be completed even if a listener fails, or fetched messages would be lost. */
+    private void publish(ServerReply reply) {
+        try {
+            onResponse.accept(reply);
+        } catch (RuntimeException | Error e) {
+            LOG.error("a listener for responses failed", e);
+        }
+    }
+
+    private void end(Lane lane, LaneRequest request, int queued, long tookNanos) {
+        lock.lock();
+        try {
+            long now = System.nanoTime();
+            lane.end(request, queued, tookNanos, now);
+            lane.progress.signalAll();
+            wakeAll(now);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Opens the lane's session, or makes sure that a request that was given up is not applied after later calls. */
+    private void fence(Lane lane, LaneRequest request, Command authorizedBy) {
+        RuntimeException rejection = null;
+        boolean responded = true;
+        try {
+            ServerReply reply = servers.send(request.exchange, request.toClientRequest(), this::hasWaitingCalls);
+            ClientFailure failure = reply.response().failures().get(0);
+            rejection = failure == null ? null : failure.exception();
+            publish(reply);
+        } catch (UnsupportedOperationException | ClusterBinding.ClusterChangedException e) {
+            onFenceEnded(lane, request, null);
+            end(lane, request, 0, 0);
+            return;
+        } catch (ClosedException noLongerNeeded) {
+            responded = false;
+        } catch (RuntimeException | Error e) {
+            rejection = e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+        }
+        List<CommandCall> rejected = List.of();
+        lock.lock();
+        try {
+            if (rejection != null && !lane.needsFence()) {
+                rejected = lane.removeLike(authorizedBy, order);
+            } else if (responded) {
+                onFenceEnded(lane, request, rejection == null ? LaneSession.State.OPEN : null);
+            }
+            end(lane, request, 0, 0);
+        } finally {
+            lock.unlock();
+        }
+        for (CommandCall call : rejected) {
+            if (!call.discardIfDone()) {
+                call.reject(Objects.requireNonNull(rejection));
+            }
+        }
+    }
+
+    /** Also called for a fence that is impossible, because waiting for it would block the lane for good. */
+    private void onFenceEnded(Lane lane, LaneRequest request, LaneSession.@Nullable State session) {
+        lock.lock();
+        try {
+            if (session != null) {
+                lane.session.update(request.session, session);
+            }
+            lane.onFenced();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits until the deadline for all calls to complete, then stops sending and fails the calls that were not sent. */
+    void close(long deadlineNanos, Supplier<RuntimeException> notApplied) {
+        for (CommandCall call : drain(deadlineNanos, notApplied)) {
             call.reject(notApplied.get());
         }
     }
 
     /** Returns the calls that are still queued. */
-    private List<CommandCall> finish(long nanos, Supplier<RuntimeException> notApplied) {
-        long end = System.nanoTime() + nanos;
+    private List<CommandCall> drain(long deadlineNanos, Supplier<RuntimeException> notApplied) {
         boolean interrupted = false;
         lock.lock();
         try {
-            for (long remaining = nanos;
-                    remaining > 0 && (inFlight || !waiting.isEmpty());
-                    remaining = end - System.nanoTime()) {
+            for (long remaining = deadlineNanos - System.nanoTime();
+                    remaining > 0 && !lanes.stream().allMatch(Lane::isIdle);
+                    remaining = deadlineNanos - System.nanoTime()) {
                 try {
                     long unused = idle.awaitNanos(remaining);
                 } catch (InterruptedException e) {
@@ -380,9 +467,12 @@ final class RequestSender {
                 Thread.currentThread().interrupt();
             }
             lifecycle.stop(notApplied);
-            batchReady.signal();
-            List<CommandCall> unsent = List.copyOf(waiting);
-            waiting.clear();
+            List<CommandCall> unsent = new ArrayList<>();
+            for (Lane lane : lanes) {
+                unsent.addAll(lane.waiting);
+                lane.waiting.clear();
+                lane.ready.signalAll();
+            }
             return unsent;
         } finally {
             lock.unlock();

@@ -5,6 +5,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,11 @@ public interface ClusterMember {
 
     /** Returns the status from local knowledge. Never blocks. */
     NodeStatus status();
+
+    /** Returns the id of this node's cluster, or null if it has none yet. Cheap, and never blocks. */
+    default @Nullable UUID clusterId() {
+        return null;
+    }
 
     /** Returns this node's certificates, or null if it runs without TLS. */
     default @Nullable NodeTls tls() {

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand.Lease;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
@@ -12,8 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -138,6 +141,42 @@ public interface QueueBackend extends AutoCloseable {
      * @param leases whether the waiting callers want to lease the messages
      */
     default void watchQueue(String queue, boolean leases) {}
+
+    /**
+     * Applies a lease as soon as its queue has messages, which saves a client the round trip between the signal of
+     * {@link #watchQueue} and the lease. The result has no messages if none arrived in time. Cancelling the future ends
+     * the wait. Never blocks.
+     *
+     * @param maxWaitNanos the longest that the caller can wait; the backend may wait less
+     * @param onLeased called before the result, with a time that is not later than the start of the lease
+     * @param late see {@link #submit(Command, long, Consumer)}
+     * @return null if this backend does not lease that way, or not now; call {@link #watchQueue} instead
+     */
+    default @Nullable CompletableFuture<Result> leaseOnArrival(
+            Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
+        return null;
+    }
+
+    /** Whether {@link #leaseOnArrival} can ever succeed. */
+    default boolean leasesOnArrival() {
+        return false;
+    }
+
+    /**
+     * Converts the queue uid of a take or lease to the one that its cluster uses, for receipts. They differ on a client:
+     * see {@code ClusterEpochs}.
+     */
+    default long clusterUid(long queueUid) {
+        return queueUid;
+    }
+
+    /**
+     * Starts a graceful shutdown, and returns the deadline for all of it: for fetches in flight, for the return of their
+     * messages, and for {@link #close}. Calls are accepted until then.
+     */
+    default long beginShutdown() {
+        return System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+    }
 
     /**
      * Registers a listener for rejected fetches from a queue, which only a client can get. Never called for a member.

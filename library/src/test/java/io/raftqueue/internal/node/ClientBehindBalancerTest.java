@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,8 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClientBehindBalancerTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
-    /** The end of the headers, the version, and the type of a request that waits for messages. */
-    private static final String AWAIT = "\r\n\r\n\1\6";
+    /** The end of the headers, the version, no cluster id, and the type of a request that waits for messages. */
+    private static final String AWAIT = "\r\n\r\n\2\0\6";
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =
@@ -45,6 +46,12 @@ class ClientBehindBalancerTest {
     private final AtomicInteger requests = new AtomicInteger();
 
     ClientBehindBalancerTest() throws IOException {}
+
+    /** The rules of these tests are meant for the requests of their calls, not for the one that opens the session. */
+    @BeforeEach
+    void openSession() {
+        client.queue("other", PayloadCodec.string()).purge();
+    }
 
     @AfterEach
     void close() throws IOException {

@@ -24,7 +24,7 @@ class BodyCacheTest {
                 .mapToObj(id -> new ProtocolResponse.Body(BODY_QUEUE, id, new byte[BODY_BYTES]))
                 .toList();
         var found = new QueueBackend.Messages(1, messages, 0, Map.of());
-        return new ProtocolResponse(6, 0, "", "", Map.of(), List.of(), Map.of(), bodies, found);
+        return new ProtocolResponse(6, 0, ServerInfo.UNKNOWN, 0, "", Map.of(), List.of(), Map.of(), bodies, found);
     }
 
     @Test

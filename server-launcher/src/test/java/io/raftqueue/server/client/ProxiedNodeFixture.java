@@ -175,7 +175,7 @@ public abstract class ProxiedNodeFixture {
             return null;
         }
         byte[] body = request.substring(request.indexOf("\r\n\r\n") + 4).getBytes(ISO_8859_1);
-        return ClientRequest.decode(body) instanceof ClientRequest.Apply apply ? apply : null;
+        return ClientRequest.decode(body).request() instanceof ClientRequest.Apply apply ? apply : null;
     }
 
     /** Returns a rejection that the client does not retry. */

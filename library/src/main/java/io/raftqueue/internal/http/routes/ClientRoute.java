@@ -8,6 +8,7 @@ import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
@@ -41,19 +42,21 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         if (service == null) {
             throw Problem.NOT_FOUND.reject("this node does not serve Java clients");
         }
-        ClientRequest request = ClientRequest.decode(call.takeBody());
-        boolean longPoll = request instanceof ClientRequest.Await;
+        ClientRequest.Envelope envelope = ClientRequest.decode(call.takeBody());
+        ClientRequest request = envelope.request();
+        boolean longPoll = request instanceof ClientRequest.Await || request instanceof ClientRequest.AwaitLease;
         if (longPoll) {
             call.markLongPoll();
         }
         call.setTimeout(longPoll ? LONG_POLL_TIMEOUT : DEFAULT_TIMEOUT);
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
         call.responseMemory().expect(COPIES * service.estimateBytes(request));
-        List<String> adminActions = ClientService.adminCommands(request);
+        List<String> adminActions = CommandChecks.adminCommands(request);
+        var endWait = new CompletableFuture<Void>();
         CompletableFuture<byte[]> response =
-                service.respond(request, (role, queue) -> call.principal().may(role, queue));
+                service.respond(envelope, (role, queue) -> call.principal().may(role, queue), endWait);
         if (longPoll) {
-            Runnable end = () -> response.cancel(false);
+            Runnable end = () -> endWait.complete(null);
             call.onDisconnect(true, end);
             call.onShutdown(end);
             call.onRevoke(rejection -> end.run());

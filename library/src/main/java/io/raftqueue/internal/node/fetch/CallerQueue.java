@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A FIFO wait queue of callers, as an intrusive linked list. A prefix of the callers is covered, which means that
- * fetches are in flight for that many callers. When one of them leaves, the next can be covered. All operations take
- * constant time. Not thread-safe.
+ * fetches are in flight for that many callers. When one of them leaves, the next can be covered. Operations take
+ * constant time unless stated otherwise. Not thread-safe.
  */
 final class CallerQueue {
     @Nullable
@@ -25,6 +25,16 @@ final class CallerQueue {
 
     boolean isCovered(Caller<?> caller) {
         return caller.enqueued && (firstUncovered == null || caller.sequence < firstUncovered.sequence);
+    }
+
+    /** Takes time in proportion to the number of covered callers. */
+    boolean coversCallerThatIsNotWaiting() {
+        for (Caller<?> caller = first; caller != null && caller != firstUncovered; caller = caller.next) {
+            if (!caller.waiting) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void add(Caller<?> caller) {

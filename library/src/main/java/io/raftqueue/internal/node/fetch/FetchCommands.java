@@ -4,6 +4,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import io.raftqueue.internal.queue.Result;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ final class FetchCommands {
     static final int MAX_MESSAGES = 1_000;
 
     static final int MAX_BYTES = 4 << 20;
+
+    /** No memory is reserved for a fetch that waits, because it usually gets nothing, so it must be small. */
+    private static final int MAX_WAITING_BYTES = 256 << 10;
 
     /** Up to this many messages are read inline on the thread that delivers the result. */
     private static final int MAX_INLINE_READS = 16;
@@ -60,6 +64,27 @@ final class FetchCommands {
                 fetch.deadline,
                 (@Nullable Result late) -> callers.onResult(fetch, late)));
         return true;
+    }
+
+    /**
+     * Submits a lease that the backend applies when a message arrives. Returns false if the backend does not do that
+     * now, or memory is short.
+     */
+    boolean submitWaiting(Fetch fetch, int wanted, long waitNanos, WaitingCallers callers) {
+        if (consumers.memory.isExhausted()) {
+            return false;
+        }
+        CompletableFuture<Result> result = consumers.backend.leaseOnArrival(
+                mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
+                waitNanos,
+                leasedAt -> fetch.submittedAt = leasedAt,
+                (@Nullable Result late) -> callers.onResult(fetch, late));
+        if (result != null) {
+            fetch.waits = true;
+            fetch.messages = wanted;
+            fetch.result = result;
+        }
+        return result != null;
     }
 
     /**

@@ -34,9 +34,11 @@ public record FetchMode(boolean leases, long leaseMillis) {
      * @param maxBytes 0 for no limit, the only value that members of the first release support
      */
     Command command(String queue, int max, long maxBytes, QueueBackend backend) {
-        return leases
-                ? new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? newSecret() : 0)
-                : new Command.Take(queue, max, maxBytes);
+        return leases ? leaseCommand(queue, max, maxBytes, backend) : new Command.Take(queue, max, maxBytes);
+    }
+
+    DeliveryCommand.Lease leaseCommand(String queue, int max, long maxBytes, QueueBackend backend) {
+        return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? newSecret() : 0);
     }
 
     /** Generates a receipt secret to propose with a lease, for a cluster that has none yet. */

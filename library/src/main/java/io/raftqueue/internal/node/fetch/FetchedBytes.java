@@ -43,6 +43,10 @@ public final class FetchedBytes {
         return reserved;
     }
 
+    synchronized boolean isExhausted() {
+        return used >= limit;
+    }
+
     /** Accounts for messages that are already in memory. */
     synchronized void add(long bytes) {
         used += bytes;

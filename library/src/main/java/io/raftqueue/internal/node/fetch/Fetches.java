@@ -18,7 +18,7 @@ final class Fetches {
     /** The number of callers that the fetches were proposed for. */
     int callers;
 
-    /** The number of messages requested. */
+    /** The number of messages requested by the fetches that do not wait. */
     int messages;
 
     /**
@@ -26,6 +26,9 @@ final class Fetches {
      * result.
      */
     int cancelled;
+
+    /** The number of fetches in flight that {@linkplain Fetch#waits wait} for a message. */
+    int waiting;
 
     Fetches(FetchedBytes memory) {
         this.memory = memory;
@@ -44,8 +47,11 @@ final class Fetches {
         /** The sequence number of the newest caller when it was proposed. */
         final long lastCaller;
 
-        /** When it was proposed. */
-        final long submittedAt;
+        /** When it was proposed; if it waited for a message, no later than when it was applied. */
+        volatile long submittedAt;
+
+        /** Whether the backend holds it until a message arrives. It is then for one caller, and may take seconds. */
+        boolean waits;
 
         final long deadline;
         CompletableFuture<Result> result = new CompletableFuture<>();
@@ -73,9 +79,14 @@ final class Fetches {
             this.deadline = deadline;
         }
 
+        /** Whether other fetches must not wait for it. */
+        private boolean isSlow() {
+            return overdue || waits;
+        }
+
         /** Returns whether the backend will respond by the given time. */
         boolean endsBy(long when) {
-            return inFlight && !overdue && deadline - when <= 0;
+            return inFlight && !isSlow() && deadline - when <= 0;
         }
     }
 
@@ -83,7 +94,8 @@ final class Fetches {
         fetch.inFlight = true;
         inFlight.add(fetch);
         callers += fetch.callers.size();
-        messages += fetch.messages;
+        messages += fetch.waits ? 0 : fetch.messages;
+        waiting += fetch.waits ? 1 : 0;
     }
 
     /** Removes a fetch; false if it was no longer in flight. */
@@ -93,7 +105,8 @@ final class Fetches {
         }
         fetch.inFlight = false;
         callers -= fetch.callers.size();
-        messages -= fetch.messages;
+        messages -= fetch.waits ? 0 : fetch.messages;
+        waiting -= fetch.waits ? 1 : 0;
         return inFlight.peekLast() == fetch ? inFlight.pollLast() != null : inFlight.remove(fetch);
     }
 
@@ -106,7 +119,7 @@ final class Fetches {
                 remove(fetch);
                 return fetch;
             }
-            if (!fetch.overdue) {
+            if (!fetch.isSlow()) {
                 return null;
             }
         }
@@ -120,13 +133,26 @@ final class Fetches {
     void cancelUnneeded(int waiting, List<Runnable> outside) {
         Fetch newest = inFlight.peekLast();
         while (newest != null && newest.arrived == null && waiting <= callers - newest.callers.size()) {
-            remove(newest);
-            newest.cancelled = true;
-            cancelled++;
-            CompletableFuture<Result> result = newest.result;
-            outside.add(() -> result.cancel(false));
+            cancel(newest, outside);
             newest = inFlight.peekLast();
         }
+    }
+
+    /** Cancels the fetches that wait for a message. */
+    void cancelWaiting(List<Runnable> outside) {
+        for (Fetch fetch : List.copyOf(inFlight)) {
+            if (fetch.waits && fetch.arrived == null) {
+                cancel(fetch, outside);
+            }
+        }
+    }
+
+    private void cancel(Fetch fetch, List<Runnable> outside) {
+        remove(fetch);
+        fetch.cancelled = true;
+        cancelled++;
+        CompletableFuture<Result> result = fetch.result;
+        outside.add(() -> result.cancel(false));
     }
 
     /** Releases the unused part of a completed fetch's memory reservation. */
@@ -140,7 +166,7 @@ final class Fetches {
 
     /** Returns whether no fetch is expected to return messages soon. */
     boolean isIdle() {
-        return cancelled == 0 && inFlight.stream().allMatch(fetch -> fetch.overdue);
+        return cancelled == 0 && inFlight.stream().allMatch(Fetch::isSlow);
     }
 
     /** Returns whether no fetch can return messages any more. */

@@ -15,14 +15,16 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This node's callers that are waiting for messages, by queue, and their shared resources. A queue without callers uses
  * no memory.
  */
 public final class LocalConsumers {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalConsumers.class);
     private static final long HANDOVER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long PUT_BACK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     final QueueBackend backend;
@@ -131,11 +133,26 @@ public final class LocalConsumers {
         waitQueues.values().forEach(callers -> callers.stop(caller -> true, reason));
     }
 
-    /** Returns taken messages that reached no caller, and waits briefly for that. The backend must still be running. */
+    /**
+     * Returns taken messages that reached no caller, and waits for that until the backend's shutdown deadline. The
+     * backend must still be running.
+     */
     public void finish(Supplier<RuntimeException> reason) {
+        long deadline = backend.beginShutdown();
         await(HANDOVER_TIMEOUT_NANOS, this::isIdle);
         waitQueues.values().forEach(callers -> callers.recall(reason));
-        await(PUT_BACK_TIMEOUT_NANOS, this::isIdle);
+        await(deadline - System.nanoTime(), this::isIdle);
+        List<String> unresolved = waitQueues.values().stream()
+                .filter(WaitingCallers::isTaking)
+                .map(WaitingCallers::queue)
+                .toList();
+        if (!unresolved.isEmpty()) {
+            LOG.warn(
+                    "{} is closing without the response to a take from {}: if it removed messages, they are lost ({})",
+                    backend.id(),
+                    unresolved,
+                    backend.describeState());
+        }
     }
 
     private boolean isIdle() {

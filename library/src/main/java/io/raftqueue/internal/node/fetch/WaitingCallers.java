@@ -34,6 +34,8 @@ import org.slf4j.LoggerFactory;
  *       far more than a message.
  *   <li>A caller that is not, or no longer, waiting gets an empty result when this replica shows no message after an
  *       empty fetch or a read barrier. Polling an empty queue therefore writes no log entry.
+ *   <li>On a client, a caller that waits to lease from an empty queue gets a fetch that the server holds until a message
+ *       arrives. Such fetches are cancelled as soon as they cover a caller that needs a prompt result.
  *   <li>A message belongs to its caller once the caller's future is completed with it. A message without a caller is
  *       returned to its original position immediately, before anything else is taken.
  * </ul>
@@ -135,6 +137,10 @@ final class WaitingCallers {
             event.accept(outside);
             fetches.cancelUnneeded(waitQueue.size, outside);
             cover(outside);
+            if (fetches.waiting > 0 && waitQueue.coversCallerThatIsNotWaiting()) {
+                fetches.cancelWaiting(outside);
+                cover(outside);
+            }
             advance(outside);
         }
         for (Runnable action : outside) {
@@ -164,7 +170,10 @@ final class WaitingCallers {
             if (available > fetches.messages && !shouldDeferFetch()) {
                 propose(available - fetches.messages, stats == null ? 0 : stats.bytes(), outside);
             } else if (available == 0 && handovers.returning() == 0) {
-                outside.add(() -> consumers.backend.watchQueue(queue, mode.leases()));
+                proposeWaiting(outside);
+                if (waitQueue.firstUncovered != null) {
+                    outside.add(() -> consumers.backend.watchQueue(queue, mode.leases()));
+                }
                 checkEmpty(outside);
             }
         }
@@ -176,7 +185,7 @@ final class WaitingCallers {
      */
     @GuardedBy("this")
     private boolean shouldDeferFetch() {
-        return waitQueue.size - waitQueue.covered < fetches.callers && !fetches.isIdle();
+        return waitQueue.size - waitQueue.covered < fetches.callers - fetches.waiting && !fetches.isIdle();
     }
 
     /** Adjusts the number of covered callers to match the fetches in flight. */
@@ -238,8 +247,30 @@ final class WaitingCallers {
         if (noMemory) {
             return;
         }
+        track(fetch, outside);
+    }
+
+    /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
+    @GuardedBy("this")
+    private void proposeWaiting(List<Runnable> outside) {
+        if (!mode.leases() || !consumers.backend.leasesOnArrival() || waitQueue.coversCallerThatIsNotWaiting()) {
+            return;
+        }
+        for (Caller<?> next = waitQueue.firstUncovered; next != null && next.waiting; next = waitQueue.firstUncovered) {
+            long now = consumers.clock.getAsLong();
+            var fetch = new Fetch(List.of(next), waitQueue.lastSequence, now, now + next.timeoutNanos);
+            if (!commands.submitWaiting(
+                    fetch, Math.min(next.max, FetchCommands.MAX_MESSAGES), next.deadline - now, this)) {
+                return;
+            }
+            track(fetch, outside);
+        }
+    }
+
+    @GuardedBy("this")
+    private void track(Fetch fetch, List<Runnable> outside) {
         fetches.add(fetch);
-        callers.forEach(caller -> caller.fetch = fetch);
+        fetch.callers.forEach(caller -> caller.fetch = fetch);
         cover(outside);
         outside.add(() -> Calls.whenDone(fetch.result, (result, failure) -> {
             if (failure == null) {
@@ -319,9 +350,9 @@ final class WaitingCallers {
     private void serve(List<Runnable> outside) {
         Fetch fetch = fetches.nextArrived();
         while (fetch != null && fetch.arrived != null) {
-            distribute(fetch.arrived, fetch.lastCaller, outside);
+            distribute(fetch.arrived, fetch, outside);
             // A fetch can be empty because it hit too many expired messages. The next fetch then continues.
-            if (fetch.arrived.isEmpty() && isEmpty()) {
+            if (fetch.arrived.isEmpty() && !fetch.waits && isEmpty()) {
                 for (Caller<?> caller : fetch.callers) {
                     // A caller that waited longer is checked again: a message may have arrived in time.
                     if (!caller.waitedAfter(fetch.submittedAt) && caller.stopReason == null) {
@@ -335,13 +366,14 @@ final class WaitingCallers {
 
     /**
      * Serves only callers that were enqueued when the fetch was proposed, because a later caller may have observed a
-     * purge since.
+     * purge since. Fetches that wait can complete in any order, so each starts at its own caller.
      */
     @GuardedBy("this")
-    private void distribute(List<FetchedMessage> messages, long lastCaller, List<Runnable> outside) {
+    private void distribute(List<FetchedMessage> messages, Fetch fetch, List<Runnable> outside) {
         int from = 0;
-        Caller<?> first = waitQueue.first;
-        while (from < messages.size() && first != null && first.sequence <= lastCaller) {
+        Caller<?> own = fetch.callers.get(0);
+        Caller<?> first = fetch.waits && own.enqueued ? own : waitQueue.first;
+        while (from < messages.size() && first != null && first.sequence <= fetch.lastCaller) {
             Caller<?> caller = first;
             remove(caller);
             if (!caller.isGone()) {
@@ -538,9 +570,21 @@ final class WaitingCallers {
         }
     }
 
-    /** Returns whether no messages are being handed over or returned. */
+    /**
+     * Returns whether no messages are being fetched, handed over or returned. A lease that is overdue does not count,
+     * because it expires anyway.
+     */
     synchronized boolean isIdle() {
-        return handovers.isEmpty() && fetches.isIdle();
+        return handovers.isEmpty() && (mode.leases() ? fetches.isIdle() : fetches.isEmpty());
+    }
+
+    /** Returns whether a take is in flight, whose messages would be lost if the node closed now. */
+    synchronized boolean isTaking() {
+        return !mode.leases() && !fetches.isEmpty();
+    }
+
+    String queue() {
+        return queue;
     }
 
     /**

@@ -167,6 +167,18 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         return false;
     }
 
+    /**
+     * Like {@link #begin}, but runs no callback, so it may be called under a lock. If it returns false, the call stays
+     * queued until {@link #discardIfDone}.
+     */
+    public boolean tryBegin() {
+        if (caller.isDone() || !compareAndSet(Stage.WAITING, Stage.IN_FLIGHT)) {
+            return false;
+        }
+        releaseShare();
+        return true;
+    }
+
     /** Whether the call has completed, failed or been cancelled. */
     public boolean isDone() {
         return caller.isDone() || get() == Stage.ABORTED;

@@ -269,7 +269,8 @@ class RequestBodyTest {
 
     @Test
     void clientLongPollEndsOnMessageOrDisconnect() throws IOException, InterruptedException {
-        byte[] await = new ClientRequest.Await("q", false, 60_000).encoded();
+        byte[] await = new ClientRequest.Await(List.of(new ClientRequest.Watch("q", false)), 60_000)
+                .encode(ClientRequest.VERSION, null);
         String poll = request("POST /client", new String(await, StandardCharsets.ISO_8859_1));
         try (RaftNode real = RaftNode.temporary()) {
             real.awaitReady(Duration.ofSeconds(30));

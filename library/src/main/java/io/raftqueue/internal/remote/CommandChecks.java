@@ -1,0 +1,137 @@
+package io.raftqueue.internal.remote;
+
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.ClientCommand;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.remote.ClientService.ClientPermissions;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The permissions and limits that apply to a client's commands. Clients use them too, to build acceptable requests. */
+public final class CommandChecks {
+    /** The maximum bytes that one command may fetch, unless its first message is larger. */
+    static final long MAX_FETCH_BYTES = 4 << 20;
+
+    private CommandChecks() {}
+
+    static void check(ClientPermissions permissions, ClientRole role, String queue) {
+        if (!permissions.allows(role, queue)) {
+            throw new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
+                    + ", which the client's token does not have; grant it in the access file");
+        }
+    }
+
+    /** Stats are visible with either the receive or the browse role. */
+    static void checkStatsAccess(ClientPermissions permissions, String queue) {
+        if (!permissions.allows(ClientRole.RECEIVE, queue)) {
+            check(permissions, ClientRole.BROWSE, queue);
+        }
+    }
+
+    /**
+     * Checks that the client is authorized for the command, and that it is within the limits that a member would
+     * enforce.
+     */
+    static void check(Command command, ClientPermissions permissions, NodeOptions options) {
+        check(permissions, role(command), command.queue());
+        command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
+        if (command instanceof Command.PutBack) {
+            return; // size limits are for new messages: these may be older than a lowered limit
+        }
+        long all = 0;
+        for (int i = 0; i < command.bodies(); i++) {
+            int size = command.body(i).size();
+            all += size;
+            if (size > options.maxMessageBytes() || all > options.maxBatchBytes()) {
+                throw new MessageTooLargeException("nothing was sent to queue " + command.queue() + ": "
+                        + (size > options.maxMessageBytes()
+                                ? "message " + (i + 1) + " has " + size + " bytes, more than the "
+                                        + options.maxMessageBytes()
+                                : "its messages have more than the " + options.maxBatchBytes() + " bytes together")
+                        + " that the server accepts");
+            }
+        }
+        long bytes = maxFetchBytes(command);
+        if (maxFetchMessages(command) > 1 && (bytes == 0 || bytes > MAX_FETCH_BYTES)) {
+            throw new IllegalArgumentException(
+                    "a client that fetches several messages must set a limit of at most " + MAX_FETCH_BYTES + " bytes");
+        }
+    }
+
+    /** Returns the command's limit on fetched bytes, or 0 if it has none. */
+    private static long maxFetchBytes(Command command) {
+        return command instanceof Command.Take take
+                ? take.maxBytes()
+                : command instanceof DeliveryCommand.Lease lease ? lease.maxBytes() : 0;
+    }
+
+    /** Estimates the message bytes that this command fetches. */
+    static long estimateBytes(Command command, Function<String, @Nullable ReplicatedQueueStats> known) {
+        long max = maxFetchMessages(command);
+        ReplicatedQueueStats stats = max == 0 ? null : known.apply(command.queue());
+        if (stats == null || stats.depth() == 0) {
+            return 0;
+        }
+        long one = stats.bytes() / stats.depth();
+        return max == 1 ? one : Math.max(one, Math.min(one * max, maxFetchBytes(command)));
+    }
+
+    /** Returns the maximum number of messages that this command fetches. */
+    static long maxFetchMessages(Command command) {
+        return command instanceof Command.Take take
+                ? take.max()
+                : command instanceof DeliveryCommand.Lease lease ? lease.max() : 0;
+    }
+
+    /** Returns the exception for a command that was skipped while later commands of its request were applied. */
+    public static OverloadedException skippedException() {
+        return new OverloadedException(
+                "not applied: the node that first received this request had no capacity for it, and later "
+                        + "commands have since been applied; retry later");
+    }
+
+    /** Returns short descriptions of the request's commands that require the admin role. */
+    public static List<String> adminCommands(ClientRequest request) {
+        return request instanceof ClientRequest.Apply apply
+                ? apply.batch().commands().stream()
+                        .filter(command -> isAdminCommand(command))
+                        .map(command -> command.getClass().getSimpleName() + " " + command.queue())
+                        .toList()
+                : List.of();
+    }
+
+    private static boolean isAdminCommand(Command command) {
+        try {
+            return role(command) == ClientRole.ADMIN;
+        } catch (IllegalArgumentException refused) {
+            return false;
+        }
+    }
+
+    /** Returns the role that a client needs for the command's queue. */
+    static ClientRole role(Command command) {
+        if (command instanceof DeliveryCommand.PassTime
+                || command instanceof DeliveryCommand.Rewrite
+                || command instanceof ClientCommand) {
+            throw new IllegalArgumentException("only members may submit this command");
+        } else if (command instanceof Command.Take
+                || command instanceof Command.PutBack
+                || command instanceof DeliveryCommand.Lease
+                || command instanceof DeliveryCommand.SettleCommand) {
+            return ClientRole.RECEIVE;
+        }
+        return command instanceof Command.Send
+                        || command instanceof Command.SendAll
+                        || command instanceof SendingCommand.SendEach
+                ? ClientRole.SEND
+                : ClientRole.ADMIN;
+    }
+}

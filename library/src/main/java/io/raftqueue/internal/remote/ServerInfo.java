@@ -1,0 +1,50 @@
+package io.raftqueue.internal.remote;
+
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a server says about itself in each response. Version 1 has only the leader's address.
+ *
+ * @param cluster null if the node belongs to no cluster yet
+ * @param leaderId empty if it is unknown
+ * @param leaderAddress the leader's HTTP address; empty if it is unknown
+ * @param isLeader whether the responding node is the leader
+ */
+public record ServerInfo(@Nullable UUID cluster, String leaderId, String leaderAddress, boolean isLeader) {
+    static final ServerInfo UNKNOWN = new ServerInfo(null, "", "", false);
+
+    private static final int MAX_ADDRESS_LENGTH = 1 << 16;
+
+    /** Returns the cluster id as {@link io.raftqueue.NodeStatus#clusterId} shows it, or null. */
+    public @Nullable String shortClusterId() {
+        return cluster == null ? null : shortId(cluster);
+    }
+
+    static String shortId(UUID cluster) {
+        return cluster.toString().substring(0, 4);
+    }
+
+    void write(WireWriter out, int version) {
+        out.putString(leaderAddress);
+        if (version > ClientRequest.VERSION_1) {
+            out.putString(leaderId).putFlag(isLeader).putFlag(cluster != null);
+            if (cluster != null) {
+                out.putUuid(cluster);
+            }
+        }
+    }
+
+    static ServerInfo read(WireReader in, int version) {
+        String address = in.getString(MAX_ADDRESS_LENGTH, "address of the leader");
+        if (version == ClientRequest.VERSION_1) {
+            return new ServerInfo(null, "", address, false);
+        }
+        String id = in.getString(Name.MAX_LENGTH, "id of the leader");
+        boolean isLeader = in.getFlag();
+        return new ServerInfo(in.getFlag() ? in.getUuid() : null, id, address, isLeader);
+    }
+}
