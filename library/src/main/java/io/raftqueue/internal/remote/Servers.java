@@ -238,7 +238,8 @@ final class Servers implements AutoCloseable {
      */
     private void followLeader(int index, ServerInfo said) {
         String leader = said.leaderAddress();
-        if (servers.size() == 1 || leader.isEmpty() || isLeader(index, said) || !isSearchDue(leader)) {
+        boolean known = !leader.isEmpty() || !said.leaderId().isEmpty();
+        if (servers.size() == 1 || !known || isLeader(index, said) || !isSearchDue(said.leaderId() + " " + leader)) {
             return;
         }
         boolean listed = IntStream.range(0, servers.size()).anyMatch(i -> hasAddress(i, leader));

@@ -1,0 +1,152 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.FaultProxy.Fault;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.testing.TestCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A client knows its cluster, its leader and its own health. */
+@Timeout(120)
+class ClientClusterTest {
+    private static final Duration SHORT = Duration.ofSeconds(2);
+
+    private final List<AutoCloseable> resources = new ArrayList<>();
+
+    @AfterEach
+    void close() throws Exception {
+        Collections.reverse(resources);
+        for (AutoCloseable resource : resources) {
+            resource.close();
+        }
+    }
+
+    private <T extends AutoCloseable> T closing(T resource) {
+        resources.add(resource);
+        return resource;
+    }
+
+    private RaftNode newCluster() throws InterruptedException {
+        RaftNode node = closing(RaftNode.temporary());
+        node.awaitReady(Duration.ofSeconds(60));
+        return node;
+    }
+
+    private HttpAdapter serve(RaftNode node, String address) {
+        return closing(HttpAdapter.builder(node).address(address).start());
+    }
+
+    private static RaftQueue<String> jobs(QueueProvider provider) {
+        return provider.queue("jobs", PayloadCodec.string());
+    }
+
+    /** Both clusters get the same history, so that their deliveries have the same queue uid, id and log index. */
+    @Test
+    void ackFromAnOldClusterRemovesNothingInANewOne() throws InterruptedException {
+        RaftNode old = newCluster();
+        RaftNode replacement = newCluster();
+        String address = "localhost:" + FreePorts.one();
+        HttpAdapter oldHttp = serve(old, address);
+        RaftQueueClient client = closing(RaftQueueClient.builder().to(address).open());
+        RaftQueueClient other = closing(RaftQueueClient.builder()
+                .to(serve(replacement, "localhost:0").address())
+                .open());
+        jobs(old).send("old");
+        jobs(replacement).send("new");
+        Delivery<String> oldDelivery = jobs(client).lease();
+        Delivery<String> newDelivery = jobs(other).lease();
+        assertThat(newDelivery.receipt().substring(0, 33))
+                .isEqualTo(oldDelivery.receipt().substring(0, 33));
+
+        oldHttp.close();
+        serve(replacement, address);
+
+        assertThatThrownBy(oldDelivery::ack).isInstanceOf(StaleDeliveryException.class);
+        assertThat(replacement.queueStats("jobs").leased()).isEqualTo(1);
+        jobs(client).send("follows");
+        assertThat(jobs(replacement).poll()).isEqualTo("follows");
+        assertThat(jobs(client).node().status().clusterId())
+                .isEqualTo(replacement.status().clusterId());
+    }
+
+    @Test
+    void outageDoesNotMoveTheClientToAnotherCluster() throws InterruptedException {
+        RaftNode own = newCluster();
+        RaftNode foreign = newCluster();
+        String address = "localhost:" + FreePorts.one();
+        HttpAdapter ownHttp = serve(own, address);
+        RaftQueue<String> queue = jobs(closing(RaftQueueClient.builder()
+                .to(address, serve(foreign, "localhost:0").address())
+                .open()));
+        queue.send("before");
+
+        ownHttp.close();
+        assertThatThrownBy(() -> queue.withTimeout(SHORT).send("during")).isInstanceOf(NoLeaderException.class);
+        serve(own, address);
+        queue.send("after");
+
+        assertThat(jobs(own).browse(10)).map(Message::payload).containsExactly("before", "after");
+        assertThat(foreign.queues()).isEmpty();
+    }
+
+    @Test
+    void statusOfAnIdleClientFollowsItsServer() throws InterruptedException {
+        RaftNode node = newCluster();
+        String address = "localhost:" + FreePorts.one();
+        HttpAdapter http = serve(node, address);
+        RaftNode view =
+                jobs(closing(RaftQueueClient.builder().to(address).open())).node();
+
+        await().until(() -> view.status().ready());
+        assertThat(view.status().leaderId()).isEqualTo(node.id());
+        http.close();
+        await().until(() -> !view.status().ready());
+        serve(node, address);
+        await().until(() -> view.status().ready());
+    }
+
+    @Test
+    void clientThatOnlySendsMovesToTheLeaderUnderAnyName() throws InterruptedException {
+        TestCluster cluster = closing(TestCluster.start(3));
+        int follower = cluster.leader() % 3 + 1;
+        List<String> addresses = new ArrayList<>();
+        var lastUsed = new AtomicInteger();
+        for (int i = 0; i < 3; i++) {
+            int number = (follower - 1 + i) % 3 + 1;
+            var proxy = closing(
+                    new FaultProxy(serve(cluster.node(number), "localhost:0").address()));
+            proxy.faults(request -> {
+                if (request.bodyBytes() > 1_000) {
+                    lastUsed.set(number);
+                }
+                return Fault.NONE;
+            });
+            addresses.add(proxy.address());
+        }
+        RaftQueue<String> queue = jobs(closing(
+                RaftQueueClient.builder().to(addresses.toArray(String[]::new)).open()));
+
+        await().until(() -> queue.send("m".repeat(1_000)) > 0 && lastUsed.get() == cluster.leader());
+    }
+}

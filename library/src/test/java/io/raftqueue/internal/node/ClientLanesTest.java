@@ -1,0 +1,295 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.TakenMessages;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.queue.ClientCommand;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.FaultProxy.Fault;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Independent calls of a client do not wait for each other, and dependent ones stay in order. */
+@Timeout(60)
+class ClientLanesTest {
+    private static final int LARGE_BYTES = 200_000;
+    private static final String LARGE = "l".repeat(LARGE_BYTES);
+
+    private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
+    private final HttpAdapter http =
+            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final Balancer balancer = new Balancer(this::forward);
+    private final RaftQueueClient client = RaftQueueClient.builder()
+            .to(balancer.address())
+            .timeout(Duration.ofSeconds(30))
+            .open();
+    private final RaftQueue<String> bulk = client.queue("bulk", PayloadCodec.string());
+    private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
+    private final CompletableFuture<Void> largeArrived = new CompletableFuture<>();
+    private final CompletableFuture<Void> largeMayPass = new CompletableFuture<>();
+
+    ClientLanesTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        largeMayPass.complete(null);
+        client.close();
+        balancer.close();
+        http.close();
+        fixture.close();
+    }
+
+    private byte[] forward(int connection, byte[] request) throws IOException {
+        return Balancer.forward(http.address(), request);
+    }
+
+    private void holdLargeRequests() {
+        balancer.rule = (connection, request) -> {
+            if (request.length > LARGE_BYTES) {
+                largeArrived.complete(null);
+                largeMayPass.join();
+            }
+            return forward(connection, request);
+        };
+    }
+
+    private List<String> stored(String queue) {
+        return fixture.queue(queue, PayloadCodec.string()).browse(100_000).stream()
+                .map(message -> message.payload().equals(LARGE) ? "large" : message.payload())
+                .toList();
+    }
+
+    private static <V> V onAnotherThread(Callable<V> call) throws Exception {
+        return SingleNodeFixture.runOnNewThread(call).get(20, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void smallSendPassesALargeOneOfAnotherThreadAndQueue() throws Exception {
+        holdLargeRequests();
+        CompletableFuture<Long> large = bulk.sendAsync(LARGE);
+        largeArrived.join();
+
+        assertThat(onAnotherThread(() -> orders.send("small"))).isEqualTo(1);
+        assertThat(large).isNotDone();
+    }
+
+    @Test
+    void callsOfOneThreadAndSendsToOneQueueStayInOrder() throws Exception {
+        holdLargeRequests();
+        CompletableFuture<Long> large = bulk.sendAsync(LARGE);
+        CompletableFuture<Long> sameThread = orders.sendAsync("same thread");
+        CompletableFuture<Long> sameQueue = onAnotherThread(() -> bulk.sendAsync("same queue"));
+        largeArrived.join();
+        onAnotherThread(() -> client.queue("other", PayloadCodec.string()).send("independent"));
+
+        assertThat(stored("orders")).isEmpty();
+        assertThat(stored("bulk")).isEmpty();
+        largeMayPass.complete(null);
+        CompletableFuture.allOf(large, sameThread, sameQueue).join();
+        assertThat(stored("bulk")).containsExactly("large", "same queue");
+    }
+
+    @Test
+    void ackOfAWorkerFollowsTheSendOfItsHandler() throws Exception {
+        holdLargeRequests();
+        fixture.queue().send("job");
+        var returned = new CompletableFuture<CompletableFuture<Long>>();
+        try (Worker unused = orders.subscribe(4, delivery -> returned.complete(bulk.sendAsync(LARGE)))) {
+            largeArrived.join();
+            returned.join();
+            for (int i = 0; i < 20; i++) {
+                onAnotherThread(
+                        () -> client.queue("other", PayloadCodec.string()).send("independent"));
+            }
+            assertThat(fixture.node.queueStats("orders").acked()).isZero();
+
+            largeMayPass.complete(null);
+            await().until(() -> fixture.node.queueStats("orders").acked() == 1);
+            assertThat(stored("bulk")).containsExactly("large");
+        }
+    }
+
+    @Test
+    void requestThatCannotPassIsGivenUp() {
+        balancer.rule = (connection, request) -> {
+            if (request.length > LARGE_BYTES) {
+                throw new IOException("the proxy closes connections that bring large bodies");
+            }
+            return forward(connection, request);
+        };
+
+        assertThatThrownBy(() -> bulk.withTimeout(Duration.ofSeconds(3)).send(LARGE))
+                .isInstanceOf(OutcomeUnknownException.class);
+        bulk.withTimeout(Duration.ofSeconds(10)).send("small");
+        assertThat(stored("bulk")).containsExactly("small");
+    }
+
+    @Test
+    void requestThatWasGivenUpIsNotAppliedAfterLaterCalls() throws IOException {
+        var delayed = new CompletableFuture<byte[]>();
+        balancer.rule = (connection, request) -> {
+            if (request.length > LARGE_BYTES) {
+                delayed.complete(request);
+                return Balancer.NO_RESPONSE;
+            }
+            return forward(connection, request);
+        };
+        assertThatThrownBy(() -> bulk.withTimeout(Duration.ofSeconds(3)).send(LARGE))
+                .isInstanceOf(OutcomeUnknownException.class);
+        bulk.withTimeout(Duration.ofSeconds(10)).send("later");
+
+        byte[] unused = forward(0, delayed.join());
+
+        assertThat(stored("bulk")).containsExactly("later");
+    }
+
+    @Test
+    void largeSendsOverlapAndStayInOrderWhenTheSecondArrivesFirst() {
+        bulk.send(LARGE);
+        var arrivals = new AtomicInteger();
+        var bothArrived = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            if (arrivals.incrementAndGet() == 1) {
+                largeArrived.complete(null);
+                bothArrived.join();
+            } else {
+                bothArrived.complete(null);
+            }
+            return forward(connection, request);
+        };
+        String larger = LARGE.repeat(5);
+        CompletableFuture<Long> first = bulk.sendAsync(larger);
+        largeArrived.join();
+        CompletableFuture<Long> second = bulk.sendAsync(larger);
+        CompletableFuture<Long> third = bulk.sendAsync(larger);
+
+        assertThat(List.of(first, second, third)).map(CompletableFuture::join).containsExactly(2L, 3L, 4L);
+    }
+
+    @Test
+    void pipelinedSendsStayInOrderOverADistantLinkThatLosesResponses() {
+        try (var proxy = new FaultProxy(http.address()).delay(Duration.ofMillis(20));
+                RaftQueueClient distant = RaftQueueClient.builder()
+                        .to(proxy.address())
+                        .timeout(Duration.ofSeconds(50))
+                        .open()) {
+            RaftQueue<String> queue = distant.queue("orders", PayloadCodec.string());
+            List<Fault> faults = List.of(Fault.LOSE_RESPONSE, Fault.CUT_REQUEST, Fault.REPLAY);
+            var requests = new AtomicInteger();
+            proxy.faults(request ->
+                    requests.incrementAndGet() % 11 == 0 ? faults.get(requests.get() % faults.size()) : Fault.NONE);
+            List<CompletableFuture<Long>> sent = new ArrayList<>();
+            for (int i = 0; i < 3_000; i++) {
+                sent.add(queue.sendAsync("m".repeat(i % 50 == 0 ? 100_000 : 10)));
+                if (i >= 200) {
+                    sent.get(i - 200).join();
+                }
+            }
+
+            assertThat(sent)
+                    .map(CompletableFuture::join)
+                    .isEqualTo(LongStream.rangeClosed(1, 3_000).boxed().toList());
+            assertThat(faults).allMatch(fault -> proxy.count(fault) > 0);
+        }
+    }
+
+    /** Every {@code queue send} has a session of its own, so a cluster can evict one while its client is offline. */
+    @Test
+    void firstSendIsStoredOnceWhenItsSessionIsEvicted() {
+        var lost = new AtomicBoolean();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (!stored("orders").isEmpty() && !lost.getAndSet(true)) {
+                for (long session = 1; session <= 10_001; session++) {
+                    Command noOp = new ClientCommand(session, 1, 0, new DeliveryCommand.PassTime("other"));
+                    fixture.replica.submit(noOp, Long.MAX_VALUE).join();
+                }
+                return Balancer.proxyResponse(502);
+            }
+            return response;
+        };
+
+        assertThatThrownBy(() -> orders.send("pay")).isInstanceOf(OutcomeUnknownException.class);
+        orders.send("next");
+        assertThat(stored("orders")).containsExactly("pay", "next");
+    }
+
+    @Test
+    @Tag("slow")
+    void closeReturnsTheMessagesOfACancelledTakeAfterALongOutage() {
+        fixture.queue().sendAll(Collections.nCopies(100, "x"));
+        assertThat(orders.size()).isEqualTo(100);
+        var outageEnds = new CompletableFuture<Long>();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (fixture.queue().size() == 0) {
+                outageEnds.complete(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(3_300));
+                await().until(() -> System.nanoTime() - outageEnds.join() > 0);
+            }
+            return response;
+        };
+        CompletableFuture<TakenMessages<String>> taken = orders.pollAsync(100, Duration.ofSeconds(30));
+        outageEnds.join();
+
+        taken.cancel(false);
+        client.close();
+
+        assertThat(fixture.queue().size()).isEqualTo(100);
+    }
+
+    @Test
+    void redirectFailsAtOnceAndShowsItsTarget() {
+        balancer.rule = (connection, request) ->
+                "HTTP/1.1 301 Moved\r\nLocation: https://queue.example/client\r\nContent-Length: 0\r\n\r\n"
+                        .getBytes(StandardCharsets.US_ASCII);
+
+        assertThatThrownBy(() -> orders.withTimeout(Duration.ofHours(1)).send("a"))
+                .isInstanceOf(NoLeaderException.class)
+                .hasMessageContaining("redirects to https://queue.example/client");
+    }
+
+    @Test
+    void retryAfterIsHonored() {
+        orders.send("opens the session");
+        List<Long> arrivals = Collections.synchronizedList(new ArrayList<>());
+        balancer.rule = (connection, request) -> {
+            if (!new String(request, StandardCharsets.ISO_8859_1).contains("rate limited")) {
+                return forward(connection, request);
+            }
+            arrivals.add(System.nanoTime());
+            return arrivals.size() > 1
+                    ? forward(connection, request)
+                    : "HTTP/1.1 429 No\r\nRetry-After: 1\r\nContent-Length: 0\r\n\r\n"
+                            .getBytes(StandardCharsets.US_ASCII);
+        };
+
+        orders.send("rate limited");
+
+        assertThat(arrivals.get(1) - arrivals.get(0)).isGreaterThanOrEqualTo(TimeUnit.SECONDS.toNanos(1));
+    }
+}

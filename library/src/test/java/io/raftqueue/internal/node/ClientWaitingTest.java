@@ -1,0 +1,176 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** How a client waits for messages: with a lease inside the waiting request, or with one signal for many queues. */
+@Timeout(60)
+class ClientWaitingTest {
+    /** The end of the headers, the version, no cluster id, and the kind of the request. */
+    private static final String AWAIT_LEASE = "\r\n\r\n\2\0\10";
+
+    private static final String APPLY = "\r\n\r\n\2\0\1";
+    private static final Duration LONG = Duration.ofHours(1);
+
+    private final SingleNodeFixture fixture = new SingleNodeFixture();
+    private final HttpAdapter http =
+            HttpAdapter.builder(fixture.node).address("localhost:0").start();
+    private final Balancer balancer = new Balancer(this::forward);
+    private final RaftQueueClient client =
+            RaftQueueClient.builder().to(balancer.address()).open();
+    private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
+    private final AtomicInteger waits = new AtomicInteger();
+    private final AtomicInteger writes = new AtomicInteger();
+
+    ClientWaitingTest() throws IOException {}
+
+    @AfterEach
+    void close() throws IOException {
+        client.close();
+        balancer.close();
+        http.close();
+        fixture.close();
+    }
+
+    private static boolean is(String kind, byte[] request) {
+        return new String(request, StandardCharsets.ISO_8859_1).contains(kind);
+    }
+
+    /** Like HAProxy by default, this does not tell the node when the client disconnects. */
+    private byte[] forward(int connection, byte[] request) throws IOException {
+        waits.addAndGet(is(AWAIT_LEASE, request) ? 1 : 0);
+        writes.addAndGet(is(APPLY, request) ? 1 : 0);
+        return Balancer.forward(http.address(), request);
+    }
+
+    /** A node confirms a wait with a read barrier shortly after it has begun, as it does a request for stats. */
+    private void awaitWaitingOnTheNode() {
+        await().until(() -> waits.get() > 0);
+        await().until(() -> fixture.replica.barriers.get() >= 2);
+    }
+
+    @Test
+    void messageArrivesInTheResponseToTheWait() {
+        var delivery = orders.leaseAsync(1, LONG);
+        awaitWaitingOnTheNode();
+        fixture.queue().send("a");
+
+        assertThat(delivery.join().all()).map(Delivery::payload).containsExactly("a");
+        assertThat(writes).hasValue(0);
+    }
+
+    @Test
+    void lostResponseIsRecoveredWithoutASecondDelivery() {
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            return is(AWAIT_LEASE, request) ? Balancer.proxyResponse(502) : response;
+        };
+        var delivery = orders.leaseAsync(1, LONG);
+        awaitWaitingOnTheNode();
+        fixture.queue().send("a");
+
+        assertThat(delivery.join().all()).map(Delivery::deliveryCount).containsExactly(1);
+    }
+
+    @Test
+    void waitThatOutlivesItsWorkerLeasesNothing() {
+        var staleWaitEnded = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (is(AWAIT_LEASE, request)) {
+                staleWaitEnded.complete(null);
+            }
+            return response;
+        };
+        orders.subscribe(4, delivery -> {});
+        awaitWaitingOnTheNode();
+        client.close();
+
+        fixture.queue().send("a");
+        staleWaitEnded.join();
+
+        assertThat(fixture.node.queueStats("orders").leased()).isZero();
+        assertThat(fixture.queue().poll()).isEqualTo("a");
+    }
+
+    @Test
+    void deadClientCannotUseUpALowDeliveryLimit() {
+        fixture.queue().configure(settings -> settings.maxDeliveries(1));
+        var leasedAtResponse = new CompletableFuture<Long>();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (is(AWAIT_LEASE, request)) {
+                leasedAtResponse.complete(fixture.node.queueStats("orders").leased());
+            }
+            return response;
+        };
+        var delivery = orders.leaseAsync(1, LONG);
+        awaitWaitingOnTheNode();
+        fixture.queue().send("a");
+
+        assertThat(leasedAtResponse.join()).isZero();
+        assertThat(delivery.join().all()).map(Delivery::payload).containsExactly("a");
+    }
+
+    @Test
+    void pollGetsItsResultWhileALeaseWaits() {
+        var waiting = orders.leaseAsync(1, LONG);
+        awaitWaitingOnTheNode();
+
+        assertThat(orders.leaseAsync(1, Duration.ZERO).join().all()).isEmpty();
+        assertThat(waiting).isNotDone();
+    }
+
+    @Test
+    void leaseTimeStartsWhenTheMessageArrives() throws InterruptedException {
+        fixture.queue().configure(settings -> settings.lease(Duration.ofSeconds(2)));
+        BlockingQueue<Integer> writesBeforeHandler = new LinkedBlockingQueue<>();
+        try (Worker unused = orders.subscribe(1, delivery -> writesBeforeHandler.add(writes.get()))) {
+            awaitWaitingOnTheNode();
+            await().during(Duration.ofMillis(2_200)).until(writesBeforeHandler::isEmpty);
+            fixture.queue().send("a");
+
+            assertThat(writesBeforeHandler.take()).as("extensions").isZero();
+        }
+    }
+
+    @Test
+    void waitingForManyQueuesTakesFewThreads() {
+        try (RaftQueueClient direct =
+                RaftQueueClient.builder().to(http.address()).open()) {
+            BlockingQueue<String> handled = new LinkedBlockingQueue<>();
+            for (int i = 0; i < 990; i++) {
+                direct.queue("q" + i, PayloadCodec.string()).subscribe(1, delivery -> handled.add(delivery.payload()));
+            }
+            String prefix =
+                    "raftqueue-" + direct.queue("q0", String.class).node().id() + "-";
+            for (int i = 0; i < 990; i += 33) {
+                fixture.queue("q" + i, PayloadCodec.string()).send("m" + i);
+            }
+
+            await().until(() -> handled.size() == 30);
+            await().until(
+                            () -> Thread.getAllStackTraces().keySet().stream()
+                                    .filter(thread -> thread.getName().startsWith(prefix))
+                                    .count(),
+                            threads -> threads > 0 && threads <= 32);
+        }
+    }
+}

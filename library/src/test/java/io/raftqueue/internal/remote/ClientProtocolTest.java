@@ -1,0 +1,110 @@
+package io.raftqueue.internal.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.remote.ClientRequest.Envelope;
+import io.raftqueue.internal.remote.ClientRequest.Watch;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The golden bytes of the client protocol. Released clients and servers depend on them. */
+class ClientProtocolTest {
+    private static final UUID CLUSTER = new UUID(1, 2);
+    private static final String CLUSTER_HEX = "01 0000000000000001 0000000000000002";
+    private static final CommandBatch BATCH =
+            new CommandBatch(1, new UUID(0, 7), 0, 3, List.of(new Command.Purge("q")));
+    private static final String BATCH_HEX = "01 0000000000000000 0000000000000007 00 03 00 01 04 0171";
+
+    static Stream<Arguments> requests() {
+        return Stream.of(
+                Arguments.of(new Envelope(1, null, new ClientRequest.Apply(BATCH, 0, 0)), "01 01" + BATCH_HEX),
+                Arguments.of(
+                        new Envelope(1, null, new ClientRequest.Await(List.of(new Watch("q", true)), 5)),
+                        "01 06 0171 01 05"),
+                Arguments.of(
+                        new Envelope(2, CLUSTER, new ClientRequest.Apply(BATCH, 9, 8)),
+                        "02" + CLUSTER_HEX + "01 09 08" + BATCH_HEX),
+                Arguments.of(new Envelope(2, null, new ClientRequest.GetStats(List.of("q"))), "02 00 02 01 0171"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.Await(List.of(new Watch("q", true), new Watch("r", false)), 5)),
+                        "02 00 06 02 0171 01 0172 00 05"),
+                Arguments.of(
+                        new Envelope(2, null, new ClientRequest.Fence(7, 3, ClientRole.SEND, "q")),
+                        "02 00 07 07 03 0473656e64 0171"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.AwaitLease(7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10), 5)),
+                        "02 00 08 07 03 0171 08 09 00 0a 05"));
+    }
+
+    private static byte[] bytes(String hex) {
+        return HexFormat.of().parseHex(hex.replace(" ", ""));
+    }
+
+    @ParameterizedTest
+    @MethodSource("requests")
+    void requestHasItsGoldenBytes(Envelope envelope, String hex) {
+        assertThat(envelope.request().encode(envelope.version(), envelope.cluster()))
+                .asHexString()
+                .isEqualToIgnoringCase(hex.replace(" ", ""));
+        assertThat(ClientRequest.decode(bytes(hex))).isEqualTo(envelope);
+    }
+
+    @ParameterizedTest
+    @MethodSource("requests")
+    void truncatedOrExtendedRequestIsRejected(Envelope envelope, String hex) {
+        byte[] valid = bytes(hex);
+        for (int length = 0; length <= valid.length + 1; length++) {
+            byte[] changed = Arrays.copyOf(valid, length);
+            if (length != valid.length) {
+                assertThatThrownBy(() -> ClientRequest.decode(changed), "%s in %d bytes", envelope, length)
+                        .isInstanceOf(IllegalArgumentException.class);
+            }
+        }
+    }
+
+    @Test
+    void version1HasNoFence() {
+        assertThatThrownBy(() -> ClientRequest.decode(bytes("01 07 07 03 0473656e64 0171")))
+                .hasMessageContaining("does not exist in version 1");
+    }
+
+    @Test
+    void responseHasItsGoldenBytes() {
+        var response = new ProtocolResponse(
+                6,
+                4,
+                new ServerInfo(CLUSTER, "n", "h:1", true),
+                5,
+                "s",
+                Collections.singletonMap("q", null),
+                List.of(),
+                Map.of(0, new ClientFailure(ClientFailure.Kind.OVERLOADED, "x")),
+                List.of(),
+                null);
+        String rest = "0173 01 00 0171 00 01 00 02 0178 00 00";
+
+        assertThat(response.encode(1)).isEqualTo(bytes("01 06 04 03683a31" + rest));
+        assertThat(response.encode(2)).isEqualTo(bytes("02 06 04 03683a31 016e 01" + CLUSTER_HEX + "05" + rest));
+        assertThat(ProtocolResponse.decode(response.encode(2))).isEqualTo(response);
+    }
+}
