@@ -153,6 +153,16 @@ class ClientPutBackTest {
     }
 
     @Test
+    void messageAboveEveryPossibleLimitIsRejected() throws IOException {
+        var huge = new MessageBody(new byte[(16 << 20) + 1], "text/plain", Map.of(), 0, null);
+
+        RaftNode node = first();
+        orders(node).send("a");
+
+        assertThat(putBack(serve(node), 1, huge)).contains("none can have more than");
+    }
+
+    @Test
     void messageTakenBeforeARestartIsReturned() throws Exception {
         RaftNode before = first();
         orders(before).send("taken");

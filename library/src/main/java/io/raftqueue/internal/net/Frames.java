@@ -84,7 +84,7 @@ public final class Frames {
 
     private static ByteBuffer verified(ByteBuffer payload, int expected) throws IOException {
         CRC32C crc = new CRC32C();
-        crc.update(payload.array(), 0, payload.limit());
+        crc.update(payload.array(), payload.arrayOffset(), payload.limit());
         if ((int) crc.getValue() != expected) {
             throw new IOException("frame checksum mismatch");
         }

@@ -82,7 +82,8 @@ public final class PeerCodec {
 
     /** Decodes the remaining bytes of a heap buffer. The result does not refer to the buffer. */
     public static Envelope decode(ByteBuffer frame) {
-        WireReader in = new WireReader("peer message", frame.array(), frame.position(), frame.limit());
+        int start = frame.arrayOffset() + frame.position();
+        WireReader in = new WireReader("peer message", frame.array(), start, start + frame.remaining());
         int version = in.getByte();
         if (version != VERSION) {
             throw in.malformed("version " + version + ", this node reads " + VERSION);

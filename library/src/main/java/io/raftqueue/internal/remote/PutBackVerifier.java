@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
@@ -12,6 +13,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** Keeps a client that may not send to a queue from adding or altering its messages by a put-back. */
 record PutBackVerifier(QueueBackend backend) {
+    /** The highest value of {@code maxMessageBytes}: no larger message was ever stored. */
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
     /** Starts recording takes. Until then, every put-back is accepted. */
     void enable() {
         TakeLedger ledger = backend.takeLedger();
@@ -34,8 +38,15 @@ record PutBackVerifier(QueueBackend backend) {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Throws {@link NotAllowedException} for a forged put-back. */
+    /** Throws if the put-back is forged. */
     void check(Command command, ClientPermissions permissions) {
+        for (int i = 0; i < command.bodies(); i++) {
+            if (command.body(i).size() > MAX_MESSAGE_BYTES) {
+                throw new MessageTooLargeException(
+                        "not applied: a message of " + command.body(i).size() + " bytes was not taken from queue "
+                                + command.queue() + ", because none can have more than " + MAX_MESSAGE_BYTES);
+            }
+        }
         long id = findForged(command, permissions);
         if (id > 0 && !wasDeleted((Command.PutBack) command)) {
             throw new NotAllowedException("not applied: no client took message " + id + " from queue " + command.queue()

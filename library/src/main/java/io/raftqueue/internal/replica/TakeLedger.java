@@ -125,7 +125,11 @@ public final class TakeLedger {
     synchronized void reset(List<ReplicatedQueueStats> queues) {
         digests.clear();
         gaps.clear();
-        queues.stream().filter(queue -> queue.taken() > 0).forEach(queue -> gaps.add(queue.uid()));
+        for (ReplicatedQueueStats queue : queues) {
+            if (queue.taken() > 0) {
+                gaps.add(queue.uid());
+            }
+        }
     }
 
     synchronized void onQueueDeleted(long queueUid) {

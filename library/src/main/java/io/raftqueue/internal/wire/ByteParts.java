@@ -43,7 +43,7 @@ public final class ByteParts {
             int end = start + part.remaining();
             int count = Math.min(end - next, target.remaining());
             if (count > 0) {
-                target.put(part.array(), part.position() + next - start, count);
+                target.put(part.array(), part.arrayOffset() + part.position() + next - start, count);
                 next += count;
             }
             start = end;
@@ -53,7 +53,7 @@ public final class ByteParts {
 
     public void update(Checksum checksum) {
         for (ByteBuffer part : parts) {
-            checksum.update(part.array(), part.position(), part.remaining());
+            checksum.update(part.array(), part.arrayOffset() + part.position(), part.remaining());
         }
     }
 
