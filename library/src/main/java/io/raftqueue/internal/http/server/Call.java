@@ -61,6 +61,10 @@ public final class Call implements AuthContext {
     private final long startNanos = System.nanoTime();
     private final ResponseMemory responseMemory;
     private volatile long deadline = NONE;
+
+    /** The bytes transferred since {@link #deadline} was last extended. */
+    private int progressBytes;
+
     private volatile boolean watchConsidered;
 
     /** After this time, the response may be dropped to free memory for others. */
@@ -235,6 +239,11 @@ public final class Call implements AuthContext {
         var reading =
                 new RequestBody(exchange, bodyLimit, inFlight.memory, inFlight.largeBodies, new RequestBody.Outcome() {
                     @Override
+                    public void onProgress(int bytes) {
+                        extendDeadline(bytes, inFlight.limits.bodyTimeout());
+                    }
+
+                    @Override
                     public void onBody(byte[] bytes) {
                         body = bytes;
                         invokeHandler(handler);
@@ -392,7 +401,8 @@ public final class Call implements AuthContext {
         }
         boolean maybeDisconnected =
                 closed || (response.requiresDelivery() && watcher != null && watcher.isBufferFull());
-        new ResponseWriter(response.body(), maybeDisconnected, () -> onSent(lingering), this::drop).start(exchange);
+        new ResponseWriter(response.body(), maybeDisconnected, this::onWritten, () -> onSent(lingering), this::drop)
+                .start(exchange);
     }
 
     /** Streams a response of unknown length. The response timeout applies to each chunk. */
@@ -412,7 +422,7 @@ public final class Call implements AuthContext {
                         }
                     }));
         };
-        new ResponseWriter(chunk, false, next, this::drop).start(exchange);
+        new ResponseWriter(chunk, false, this::onWritten, next, this::drop).start(exchange);
     }
 
     private void onSent(boolean lingering) {
@@ -534,6 +544,22 @@ public final class Call implements AuthContext {
         respond(Problem.OUTCOME_UNKNOWN.response(reason));
         if (cancel != null) {
             cancel.run();
+        }
+    }
+
+    private void onWritten(int bytes) {
+        extendDeadline(bytes, inFlight.limits.responseTimeout());
+    }
+
+    /** Restarts the timeout of a transfer that is making progress, unless it has already expired. */
+    private void extendDeadline(int bytes, Duration timeout) {
+        progressBytes += bytes;
+        if (progressBytes >= Limits.PROGRESS_BYTES) {
+            progressBytes = 0;
+            long now = System.nanoTime();
+            if (deadline != NONE && !isExpired(now)) {
+                deadline = now + timeout.toNanos();
+            }
         }
     }
 

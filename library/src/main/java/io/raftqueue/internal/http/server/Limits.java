@@ -10,12 +10,15 @@ import java.time.Duration;
  * @param bodyMemory the maximum total bytes of bodies in flight, excluding small ones
  * @param requests the maximum number of requests in flight
  * @param connections the maximum number of open connections
- * @param bodyTimeout the time allowed for a complete body to arrive
- * @param responseTimeout the time allowed for a client to read a complete response
+ * @param bodyTimeout the time allowed for a body, or its next {@link #PROGRESS_BYTES}, to arrive
+ * @param responseTimeout the time allowed for a client to read a response, or its next {@link #PROGRESS_BYTES}
  */
 public record Limits(
         int bodyBytes, long bodyMemory, int requests, int connections, Duration bodyTimeout, Duration responseTimeout) {
     public static final int DEFAULT_BODY_BYTES = 1 << 20;
+
+    /** A transfer may take any time on a narrow link, but a client that only trickles bytes times out. */
+    static final int PROGRESS_BYTES = 64 << 10;
 
     public static Limits defaults(int bodyBytes) {
         return new Limits(

@@ -39,8 +39,11 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
     /** The declared length is allocated once this fraction of it has arrived, which saves most of the copying. */
     private static final int TRUSTED_FRACTION = 8;
 
-    /** Receives the result of reading. Exactly one method is called, once. */
+    /** Receives the result of reading. Apart from {@link #onProgress}, exactly one method is called, once. */
     public interface Outcome {
+        /** Called when this many more bytes have arrived, and the body is still incomplete. */
+        void onProgress(int bytes);
+
         void onBody(byte[] body);
 
         void onRejected(Response response);
@@ -157,6 +160,7 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
                     return;
                 }
             }
+            outcome.onProgress(size - before);
             channel = source;
             source.getReadSetter().set(this);
             if (size > BodyMemory.SMALL && !limiter.allows(size - before)) {

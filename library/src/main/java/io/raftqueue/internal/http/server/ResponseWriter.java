@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
 
 /**
  * Writes one response body in chunks, on the I/O thread. The JDK copies the whole buffer on each write attempt, so a
@@ -20,6 +21,7 @@ final class ResponseWriter implements IoCallback {
 
     private final Deque<ByteBuffer> chunks = new ArrayDeque<>();
     private final boolean maybeDisconnected;
+    private final IntConsumer onProgress;
     private final Runnable onSent;
     private final Runnable onDisconnect;
 
@@ -27,9 +29,15 @@ final class ResponseWriter implements IoCallback {
      * @param maybeDisconnected whether the client closed its side before the response. If it is gone, its host resets
      *     the connection and the next write fails. The last byte is therefore delayed, so that the response is not
      *     complete until this is known
+     * @param onProgress receives the size of each chunk that is handed to the connection
      * @param onDisconnect runs if the client has disconnected
      */
-    ResponseWriter(List<byte[]> body, boolean maybeDisconnected, Runnable onSent, Runnable onDisconnect) {
+    ResponseWriter(
+            List<byte[]> body,
+            boolean maybeDisconnected,
+            IntConsumer onProgress,
+            Runnable onSent,
+            Runnable onDisconnect) {
         for (byte[] bytes : body) {
             for (int from = 0; from < bytes.length; from += ResponseBuffer.CHUNK_BYTES) {
                 chunks.add(ByteBuffer.wrap(bytes, from, Math.min(ResponseBuffer.CHUNK_BYTES, bytes.length - from)));
@@ -42,6 +50,7 @@ final class ResponseWriter implements IoCallback {
             chunks.add(end.slice(last, 1));
         }
         this.maybeDisconnected = maybeDisconnected;
+        this.onProgress = onProgress;
         this.onSent = onSent;
         this.onDisconnect = onDisconnect;
     }
@@ -52,6 +61,7 @@ final class ResponseWriter implements IoCallback {
 
     private void next(Sender sender) {
         ByteBuffer chunk = chunks.poll();
+        onProgress.accept(chunk == null ? 0 : chunk.remaining());
         sender.send(chunk == null ? ByteBuffer.allocate(0) : chunk, this);
     }
 

@@ -12,9 +12,14 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.simulation.FaultProxy;
 import io.undertow.server.HttpHandler;
 import io.undertow.server.protocol.http.HttpServerConnection;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,8 +52,11 @@ class RequestBodyTest {
     private UndertowServer server = serve(node);
 
     private UndertowServer serve(RaftNode served) {
+        return serve(served, Limits.defaults(Limits.DEFAULT_BODY_BYTES));
+    }
+
+    private UndertowServer serve(RaftNode served, Limits limits) {
         HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
-        Limits limits = Limits.defaults(Limits.DEFAULT_BODY_BYTES);
         var started = UndertowServer.start(
                 served,
                 listen,
@@ -71,6 +79,25 @@ class RequestBodyTest {
             until(() -> server.inFlightCount() == 0 && connections.stream().noneMatch(HttpServerConnection::isOpen));
         } finally {
             server.close();
+        }
+    }
+
+    @Test
+    void bodyThatKeepsArrivingMayTakeLongerThanTheTimeout() throws Exception {
+        Duration timeout = Duration.ofSeconds(2);
+        server.close();
+        server = serve(node, new Limits(Limits.DEFAULT_BODY_BYTES, 32 << 20, 100, 100, timeout, timeout));
+        try (var narrow = new FaultProxy(server.address()).bandwidth(250_000)) {
+            var request = HttpRequest.newBuilder(URI.create("http://" + narrow.address() + "/queues/q/messages"))
+                    .version(HttpClient.Version.HTTP_1_1)
+                    .header("Content-Type", "text/plain")
+                    .POST(HttpRequest.BodyPublishers.ofString("x".repeat(900_000)))
+                    .build();
+
+            assertThat(HttpClient.newHttpClient()
+                            .send(request, HttpResponse.BodyHandlers.discarding())
+                            .statusCode())
+                    .isEqualTo(201);
         }
     }
 
