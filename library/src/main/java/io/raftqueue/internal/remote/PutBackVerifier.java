@@ -38,8 +38,11 @@ record PutBackVerifier(QueueBackend backend) {
         return CompletableFuture.completedFuture(null);
     }
 
-    /** Throws if the put-back is forged. */
+    /** Throws if the command is a forged put-back. */
     void check(Command command, ClientPermissions permissions) {
+        if (!(command instanceof Command.PutBack putBack)) {
+            return;
+        }
         for (int i = 0; i < command.bodies(); i++) {
             if (command.body(i).size() > MAX_MESSAGE_BYTES) {
                 throw new MessageTooLargeException(
@@ -48,7 +51,7 @@ record PutBackVerifier(QueueBackend backend) {
             }
         }
         long id = findForged(command, permissions);
-        if (id > 0 && !wasDeleted((Command.PutBack) command)) {
+        if (id > 0 && !wasDeleted(putBack)) {
             throw new NotAllowedException("not applied: no client took message " + id + " from queue " + command.queue()
                     + " with this content; return messages unchanged, because adding one needs role send");
         }
