@@ -98,7 +98,7 @@ class WorkerResilienceTest {
     void aHungHandlerTakesOneSlotAndMayStillSucceed() {
         queue.configure(settings -> settings.lease(LEASE));
         try (LoggedLines lines = new LoggedLines(WORKER_LOG);
-                Worker worker = queue.subscribe(WorkerOptions.of(2).maxRun(Duration.ofMillis(300)), delivery -> {
+                Worker worker = queue.subscribe(WorkerOptions.of(2).maxRun(Duration.ofSeconds(2)), delivery -> {
                     handled.add(delivery.payload());
                     if (delivery.payload().equals("hangs")) {
                         proceed.await();
@@ -109,7 +109,7 @@ class WorkerResilienceTest {
             assertThat(lines.causes().get(0).getStackTrace())
                     .anyMatch(call -> call.getClassName().equals(CountDownLatch.class.getName()));
             assertThat(lines.drain().get(0))
-                    .startsWith("WARN delivery 1 of message 1 of queue orders is still being handled after 300ms");
+                    .startsWith("WARN delivery 1 of message 1 of queue orders is still being handled after 2s");
             await().until(() -> {
                 replica.advanceTime(Duration.ofMinutes(10));
                 return node.queueStats("orders").redelivered() >= 2;
