@@ -31,6 +31,7 @@ class ArchitectureTest {
     private static final String API = "io.raftqueue";
     private static final String INTERNAL = "io.raftqueue.internal.";
     private static final String REPLICA = INTERNAL + "replica";
+    private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
 
     private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
@@ -198,7 +199,24 @@ class ArchitectureTest {
                         INTERNAL + "text..",
                         "org.slf4j.."),
                 rule(
-                        INTERNAL + "remote..",
+                        REMOTE,
+                        API,
+                        INTERNAL + "access..",
+                        INTERNAL + "text..",
+                        INTERNAL + "wire..",
+                        INTERNAL + "queue..",
+                        REPLICA),
+                rule(
+                        REMOTE + ".server..",
+                        API,
+                        REMOTE,
+                        INTERNAL + "access..",
+                        INTERNAL + "text..",
+                        INTERNAL + "queue..",
+                        REPLICA),
+                rule(
+                        REMOTE + ".client..",
+                        REMOTE,
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "access..",

@@ -8,7 +8,7 @@ import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
-import io.raftqueue.internal.remote.RemoteReplica;
+import io.raftqueue.internal.remote.client.RemoteReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -14,8 +14,8 @@ import io.raftqueue.StorageFullException;
  *
  * @param text a human-readable description
  */
-record ClientFailure(Kind kind, String text) {
-    enum Kind {
+public record ClientFailure(Kind kind, String text) {
+    public enum Kind {
         /** Not applied. A retry may succeed, later or on another server. */
         UNAVAILABLE(1),
         OVERLOADED(2),
@@ -46,7 +46,7 @@ record ClientFailure(Kind kind, String text) {
         }
     }
 
-    static ClientFailure of(Throwable failure) {
+    public static ClientFailure of(Throwable failure) {
         Kind kind = Kind.UNAVAILABLE;
         if (failure instanceof OutcomeUnknownException) {
             kind = Kind.UNKNOWN;
@@ -67,16 +67,16 @@ record ClientFailure(Kind kind, String text) {
     }
 
     /** Returns whether a retry may succeed, later or on another server. */
-    boolean isTransient() {
+    public boolean isTransient() {
         return isRetryableAndNotApplied() || kind == Kind.UNKNOWN;
     }
 
-    boolean isRetryableAndNotApplied() {
+    public boolean isRetryableAndNotApplied() {
         return kind == Kind.UNAVAILABLE || kind == Kind.WRONG_CLUSTER || kind == Kind.OUT_OF_ORDER;
     }
 
     /** Returns the exception that a caller on a member would get. */
-    RuntimeException exception() {
+    public RuntimeException exception() {
         return switch (kind) {
             case UNAVAILABLE, WRONG_CLUSTER, OUT_OF_ORDER -> new NoLeaderException(text);
             case UNKNOWN -> new OutcomeUnknownException(text);

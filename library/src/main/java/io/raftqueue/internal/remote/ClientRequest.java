@@ -49,7 +49,7 @@ public sealed interface ClientRequest {
      *     already has their results
      */
     record Apply(CommandBatch batch, int firstPosition, int after) implements ClientRequest {
-        long session() {
+        public long session() {
             return batch.node().getLeastSignificantBits();
         }
 

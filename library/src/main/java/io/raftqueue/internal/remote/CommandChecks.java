@@ -10,7 +10,6 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.remote.ClientService.ClientPermissions;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -18,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 /** The permissions and limits that apply to a client's commands. Clients use them too, to build acceptable requests. */
 public final class CommandChecks {
     /** The maximum bytes that one command may fetch, unless its first message is larger. */
-    static final long MAX_FETCH_BYTES = 4 << 20;
+    public static final long MAX_FETCH_BYTES = 4 << 20;
 
     private CommandChecks() {}
 
-    static void check(ClientPermissions permissions, ClientRole role, String queue) {
+    public static void check(ClientPermissions permissions, ClientRole role, String queue) {
         if (!permissions.allows(role, queue)) {
             throw new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
                     + ", which the client's token does not have; grant it in the access file");
@@ -30,7 +29,7 @@ public final class CommandChecks {
     }
 
     /** Stats are visible with either the receive or the browse role. */
-    static void checkStatsAccess(ClientPermissions permissions, String queue) {
+    public static void checkStatsAccess(ClientPermissions permissions, String queue) {
         if (!permissions.allows(ClientRole.RECEIVE, queue)) {
             check(permissions, ClientRole.BROWSE, queue);
         }
@@ -40,7 +39,7 @@ public final class CommandChecks {
      * Checks that the client is authorized for the command, and that it is within the limits that a member would
      * enforce.
      */
-    static void check(Command command, ClientPermissions permissions, NodeOptions options) {
+    public static void check(Command command, ClientPermissions permissions, NodeOptions options) {
         check(permissions, role(command), command.queue());
         command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
         if (command instanceof Command.PutBack) {
@@ -74,7 +73,7 @@ public final class CommandChecks {
     }
 
     /** Estimates the message bytes that this command fetches. */
-    static long estimateBytes(Command command, Function<String, @Nullable ReplicatedQueueStats> known) {
+    public static long estimateBytes(Command command, Function<String, @Nullable ReplicatedQueueStats> known) {
         long max = maxFetchMessages(command);
         ReplicatedQueueStats stats = max == 0 ? null : known.apply(command.queue());
         if (stats == null || stats.depth() == 0) {
@@ -85,7 +84,7 @@ public final class CommandChecks {
     }
 
     /** Returns the maximum number of messages that this command fetches. */
-    static long maxFetchMessages(Command command) {
+    public static long maxFetchMessages(Command command) {
         return command instanceof Command.Take take
                 ? take.max()
                 : command instanceof DeliveryCommand.Lease lease ? lease.max() : 0;
@@ -117,7 +116,7 @@ public final class CommandChecks {
     }
 
     /** Returns the role that a client needs for the command's queue. */
-    static ClientRole role(Command command) {
+    public static ClientRole role(Command command) {
         if (command instanceof DeliveryCommand.PassTime
                 || command instanceof DeliveryCommand.Rewrite
                 || command instanceof ClientCommand) {

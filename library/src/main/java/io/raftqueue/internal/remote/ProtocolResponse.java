@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param bodies the bodies of the fetched or browsed messages
  * @param messages the browsed messages
  */
-record ProtocolResponse(
+public record ProtocolResponse(
         int level,
         long secret,
         ServerInfo server,
@@ -48,13 +48,13 @@ record ProtocolResponse(
      *
      * @param queue with {@code body}, its location in the log
      */
-    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public @SuppressWarnings("ArrayRecordComponent") // never compared
     record Body(long queue, long body, byte[] bytes) {}
 
     private static final int MAX_TEXT_LENGTH = 1 << 16;
     private static final Result NONE = new Result.Done();
 
-    byte[] encode(int version) {
+    public byte[] encode(int version) {
         long size = 256 + 64L * queues.size() + 8L * results.size();
         for (Body body : bodies) {
             size += 24 + body.bytes().length;
@@ -104,7 +104,7 @@ record ProtocolResponse(
         messages.messages().forEach(message -> QueueStatsCodec.write(message, out));
     }
 
-    static ProtocolResponse decode(byte[] bytes) {
+    public static ProtocolResponse decode(byte[] bytes) {
         WireReader in = new WireReader("response to a client", bytes);
         int version = in.getByte();
         if (version < ClientRequest.VERSION_1 || version > ClientRequest.VERSION) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param isLeader whether the responding node is the leader
  */
 public record ServerInfo(@Nullable UUID cluster, String leaderId, String leaderAddress, boolean isLeader) {
-    static final ServerInfo UNKNOWN = new ServerInfo(null, "", "", false);
+    public static final ServerInfo UNKNOWN = new ServerInfo(null, "", "", false);
 
     private static final int MAX_ADDRESS_LENGTH = 1 << 16;
 
@@ -24,7 +24,7 @@ public record ServerInfo(@Nullable UUID cluster, String leaderId, String leaderA
         return cluster == null ? null : shortId(cluster);
     }
 
-    static String shortId(UUID cluster) {
+    public static String shortId(UUID cluster) {
         return cluster.toString().substring(0, 4);
     }
 

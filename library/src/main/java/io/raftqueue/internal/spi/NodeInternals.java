@@ -2,7 +2,7 @@ package io.raftqueue.internal.spi;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.tls.NodeTls;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

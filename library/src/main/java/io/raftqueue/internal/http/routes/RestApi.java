@@ -4,7 +4,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.Overview;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
-import io.raftqueue.internal.remote.ClientService;
+import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.spi.NodeInternals;
 
 /** The REST API of a node, with the endpoint of the Java client and the web UI. */

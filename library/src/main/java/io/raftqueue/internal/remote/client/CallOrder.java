@@ -1,0 +1,156 @@
+package io.raftqueue.internal.remote.client;
+
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.remote.CommandChecks;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Assigns calls to lanes, so that independent calls do not wait behind each other's bodies. A call follows:
+ *
+ * <ul>
+ *   <li>the earlier calls of its thread;
+ *   <li>if it sends, the earlier sends to the same queue;
+ *   <li>if it fetches or settles, the earlier fetches and settlements of the same queue;
+ *   <li>if it is an admin command, both of these. Later calls for the queue follow it in turn.
+ * </ul>
+ *
+ * <p>Lane 0 carries only small calls that depend on no other lane, so it never waits. Not thread-safe, except for
+ * {@link #hasPendingCallsOnThisThread}.
+ */
+final class CallOrder {
+    static final int LANES = 4;
+
+    private static final int LARGE_REQUEST_BYTES = 64 << 10;
+    private static final int LARGE_RESPONSE_BYTES = 256 << 10;
+
+    /** After a large fetch, a queue's settlements stay in its lane for this long, to share a request with the next. */
+    private static final long AFFINITY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The latest call of a thread, or of one side of a queue. Earlier ones are resolved before it. */
+    private static final class Latest {
+        int lane;
+        long sequence;
+    }
+
+    private static final class QueueCalls {
+        final Latest producer = new Latest();
+        final Latest consumer = new Latest();
+        boolean fetchesLarge;
+        long largeFetchAt;
+    }
+
+    private final List<Lane> lanes;
+    private final ThreadLocal<Latest> byThread = ThreadLocal.withInitial(Latest::new);
+    private final Map<String, QueueCalls> byQueue = new HashMap<>();
+    private int sweepAt = 64;
+
+    // Scratch space of assign().
+    private final List<Latest> predecessors = new ArrayList<>();
+    private final long[] dependencies = new long[LANES];
+
+    CallOrder(List<Lane> lanes) {
+        this.lanes = lanes;
+    }
+
+    boolean hasPendingCallsOnThisThread() {
+        return isPending(byThread.get());
+    }
+
+    private boolean isPending(Latest call) {
+        return call.sequence > lanes.get(call.lane).resolved();
+    }
+
+    /** Appends a call of the current thread to a lane, and returns that lane. */
+    Lane assign(CommandCall call, long now) {
+        sweep();
+        Command command = call.command;
+        QueueCalls queue = callsOf(command.queue());
+        ClientRole role = CommandChecks.role(command);
+        predecessors.clear();
+        // The client's own threads act for unrelated callers.
+        if (!ClientThreads.isRequestThread()) {
+            predecessors.add(byThread.get());
+        }
+        if (role != ClientRole.RECEIVE) {
+            predecessors.add(queue.producer);
+        }
+        if (role != ClientRole.SEND) {
+            predecessors.add(queue.consumer);
+        }
+        command.forEachOtherQueue(other -> predecessors.add(callsOf(other).producer));
+
+        int index = 0;
+        Arrays.fill(dependencies, 0);
+        for (Latest earlier : predecessors) {
+            if (isPending(earlier)) {
+                dependencies[earlier.lane] = Math.max(dependencies[earlier.lane], earlier.sequence);
+                index = Math.max(index, earlier.lane);
+            }
+        }
+        boolean largeFetch = call.responseBytes >= LARGE_RESPONSE_BYTES;
+        if (index == 0
+                && role == ClientRole.RECEIVE
+                && queue.fetchesLarge
+                && now - queue.largeFetchAt < AFFINITY_NANOS) {
+            index = queue.consumer.lane;
+        }
+        if (index == 0 && (largeFetch || call.size >= LARGE_REQUEST_BYTES)) {
+            index = leastLoadedBulkLane();
+        }
+        if (largeFetch) {
+            queue.fetchesLarge = true;
+            queue.largeFetchAt = now;
+        }
+
+        dependencies[index] = 0;
+        for (long dependency : dependencies) {
+            if (dependency > 0) {
+                call.dependencies = dependencies.clone();
+            }
+        }
+        Lane lane = lanes.get(index);
+        lane.add(call);
+        for (Latest latest : predecessors) {
+            latest.lane = index;
+            latest.sequence = call.sequence;
+        }
+        return lane;
+    }
+
+    /** Whether the calls in other lanes that this call must follow are resolved. */
+    boolean maySend(CommandCall call) {
+        long[] needed = call.dependencies;
+        for (int lane = 0; needed != null && lane < LANES; lane++) {
+            if (needed[lane] > lanes.get(lane).resolved()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private int leastLoadedBulkLane() {
+        int best = 1;
+        for (int lane = 2; lane < LANES; lane++) {
+            best = lanes.get(lane).load() < lanes.get(best).load() ? lane : best;
+        }
+        return best;
+    }
+
+    private QueueCalls callsOf(String queue) {
+        return byQueue.computeIfAbsent(queue, name -> new QueueCalls());
+    }
+
+    /** Forgets idle queues, because an application may use any number of names over time. */
+    private void sweep() {
+        if (byQueue.size() >= sweepAt) {
+            byQueue.values().removeIf(queue -> !isPending(queue.producer) && !isPending(queue.consumer));
+            sweepAt = Math.max(64, 2 * byQueue.size());
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package io.raftqueue.internal.remote.client;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+
+/**
+ * Binds fetched messages to the cluster that they came from. A new cluster reuses queue uids, message ids and log
+ * indexes, so an old acknowledgement could remove a new message. The client therefore tags the queue uid of each take
+ * and lease with its {@linkplain ClusterBinding.Epoch epoch}, and removes the tag only from commands for the same
+ * cluster. To any other cluster, a tagged uid is a queue that no longer exists.
+ */
+final class ClusterEpochs {
+    /** Uids count the queues ever created, so the bits from here on are free. */
+    private static final int SHIFT = 44;
+
+    private ClusterEpochs() {}
+
+    static Result tag(Result result, int epoch) {
+        long tag = (long) epoch << SHIFT;
+        if (result instanceof Result.Taken taken) {
+            return new Result.Taken(
+                    taken.queueUid() | tag, taken.firstId(), taken.count(), taken.bodyQueue(), taken.firstBody());
+        } else if (result instanceof Result.Leased leased) {
+            return new Result.Leased(
+                    leased.queueUid() | tag,
+                    leased.firstId(),
+                    leased.count(),
+                    leased.bodyQueue(),
+                    leased.firstBody(),
+                    leased.deliveryCount(),
+                    leased.entry(),
+                    leased.leaseMillis());
+        }
+        return result;
+    }
+
+    static long untag(long queueUid, int epoch) {
+        return queueUid >>> SHIFT == epoch ? queueUid & ((1L << SHIFT) - 1) : queueUid;
+    }
+
+    static Command untag(Command command, int epoch) {
+        if (command instanceof DeliveryCommand.Ack ack) {
+            return new DeliveryCommand.Ack(ack.queue(), untag(ack.queueUid(), epoch), ack.deliveries());
+        } else if (command instanceof DeliveryCommand.Nack nack) {
+            return new DeliveryCommand.Nack(
+                    nack.queue(),
+                    untag(nack.queueUid(), epoch),
+                    nack.deliveries(),
+                    nack.nackType(),
+                    nack.delayMillis(),
+                    nack.error());
+        } else if (command instanceof DeliveryCommand.Extend extend) {
+            return new DeliveryCommand.Extend(
+                    extend.queue(), untag(extend.queueUid(), epoch), extend.deliveries(), extend.leaseMillis());
+        } else if (command instanceof SendingCommand.AckAndSend ack) {
+            return new SendingCommand.AckAndSend(
+                    ack.queue(), untag(ack.queueUid(), epoch), ack.delivery(), ack.sends());
+        } else if (command instanceof Command.PutBack putBack) {
+            return new Command.PutBack(putBack.queue(), untag(putBack.queueUid(), epoch), putBack.messages());
+        }
+        return command;
+    }
+}

@@ -1,0 +1,65 @@
+package io.raftqueue.internal.remote.client;
+
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.replica.call.OpenCall;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A client's pending command. Its mutable fields are accessed under the lock of {@link RequestSender}. */
+final class CommandCall extends OpenCall<Result> {
+    private static final long serialVersionUID = 1L;
+
+    final transient Command command;
+
+    /** The estimated size of the messages that it fetches. */
+    final long responseBytes;
+
+    /** Its place in its lane's order. */
+    long sequence;
+
+    /** For each other lane, the sequence number that must be resolved first; null if there is none. */
+    long @Nullable [] dependencies;
+
+    /** The numbers under which it was last sent; see {@link LaneSession}. */
+    long session;
+
+    long request;
+    int position;
+
+    CommandCall(Command command, long responseBytes, Consumer<@Nullable Result> late, long deadline) {
+        this(command, CommandCodec.encodedSize(command), responseBytes, late, deadline);
+    }
+
+    private CommandCall(Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline) {
+        super(
+                new CompletableFuture<>(),
+                late,
+                size,
+                command.bodies() > 0 ? size : 0,
+                true,
+                deadline,
+                System.nanoTime());
+        this.command = command;
+        this.responseBytes = responseBytes;
+    }
+
+    /** Whether messages can be lost or delayed if its result never arrives. */
+    boolean holdsMessages() {
+        return CommandChecks.maxFetchMessages(command) > 0 || command instanceof Command.PutBack;
+    }
+
+    /**
+     * Fails the call. After an unknown outcome the caller expects a late result, so this also reports that none will
+     * come.
+     */
+    void failFinally(RuntimeException cause) {
+        if (!caller.completeExceptionally(cause) || cause instanceof OutcomeUnknownException) {
+            completeLate(null);
+        }
+    }
+}

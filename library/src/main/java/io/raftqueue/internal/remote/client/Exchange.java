@@ -1,0 +1,88 @@
+package io.raftqueue.internal.remote.client;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The state of one request across its attempts. One thread sends it; any thread may abort it. */
+final class Exchange {
+    static final int ANY_SERVER = -1;
+
+    /** The cluster that the request is for, or null if it may go to whichever cluster the client uses. */
+    final ClusterBinding.@Nullable Epoch epoch;
+
+    final long startedAt = System.nanoTime();
+
+    /** The server of the latest attempt. Set it to choose the server of the first. */
+    volatile int server = ANY_SERVER;
+
+    // The fields below are written by the sending thread only.
+
+    int attempts;
+
+    /** Whether an attempt that failed may have been applied. */
+    volatile boolean maybeApplied;
+
+    /** How often it failed although other requests had succeeded since its previous failure. */
+    int isolatedFailures;
+
+    long failedAt;
+
+    @GuardedBy("this")
+    private @Nullable Thread sender;
+
+    @GuardedBy("this")
+    private boolean aborted;
+
+    @GuardedBy("this")
+    private boolean interrupted;
+
+    Exchange(ClusterBinding.@Nullable Epoch epoch) {
+        this.epoch = epoch;
+    }
+
+    /** Ends the attempt in progress, and prevents further ones. */
+    synchronized void abort() {
+        aborted = true;
+        interruptAttempt();
+        notifyAll();
+    }
+
+    synchronized boolean isAborted() {
+        return aborted;
+    }
+
+    /** Ends the attempt in progress, if any: an interrupt closes its connection. */
+    synchronized void interruptAttempt() {
+        if (sender != null && !interrupted) {
+            interrupted = true;
+            sender.interrupt();
+        }
+    }
+
+    /** Returns false if the exchange is aborted. Otherwise {@link #endIo} must follow. */
+    synchronized boolean beginIo() {
+        sender = aborted ? null : Thread.currentThread();
+        interrupted = false;
+        return !aborted;
+    }
+
+    /** Returns whether the I/O was interrupted, and clears the interrupt. Idempotent. */
+    synchronized boolean endIo() {
+        sender = null;
+        boolean unused = Thread.interrupted();
+        return interrupted;
+    }
+
+    /** Waits for the given time, or until the exchange is aborted or the client is closed. */
+    synchronized void backOff(long nanos) {
+        long end = System.nanoTime() + nanos;
+        try {
+            for (long remaining = nanos; remaining > 0 && !aborted; remaining = end - System.nanoTime()) {
+                TimeUnit.NANOSECONDS.timedWait(this, remaining);
+            }
+        } catch (InterruptedException closing) {
+            // Only closing the client interrupts this wait, and the caller checks for that next.
+        }
+    }
+}

@@ -1,0 +1,292 @@
+package io.raftqueue.internal.remote.client;
+
+import io.raftqueue.internal.queue.ClientCommand;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.remote.CommandChecks;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sequence of calls that are applied in order, through one session. Queued calls are batched into requests. If the
+ * cluster is far away or the requests are large, several are in flight at once. Not thread-safe, except for
+ * {@link #resolved}.
+ */
+final class Lane {
+    static final long NEVER = Long.MAX_VALUE;
+
+    private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    final ArrayDeque<CommandCall> waiting = new ArrayDeque<>();
+    final ArrayDeque<LaneRequest> inFlight = new ArrayDeque<>();
+    final LaneSession session = new LaneSession();
+    final RequestSize size = new RequestSize();
+
+    /** Signalled when a request may be ready to send. */
+    final Condition ready;
+
+    /** Signalled when a request in flight changes its stage, or ends. */
+    final Condition progress;
+
+    /** The threads that serve this lane. Those without a request in flight are waiting for the next one. */
+    int senders;
+
+    private final Servers servers;
+    private long waitingBytes;
+    private long lastSequence;
+    private volatile long resolved;
+
+    /** The first call that was given up and could still be applied, until a fence rules that out. */
+    private @Nullable CommandCall unfenced;
+
+    /** Whether a request in flight has failed. No other starts until all have ended. */
+    private boolean failing;
+
+    private int consecutiveRollbacks;
+    private long retryAt = System.nanoTime();
+    private long lastSentAt;
+
+    /** The number of calls to wait for, until {@link #lingerDeadline}. */
+    private int expected = 1;
+
+    private long lingerDeadline = System.nanoTime();
+
+    Lane(Servers servers, Condition ready, Condition progress) {
+        this.servers = servers;
+        this.ready = ready;
+        this.progress = progress;
+    }
+
+    /** The calls up to this sequence number have been applied, or never will be. */
+    long resolved() {
+        return resolved;
+    }
+
+    /** A measure of how long a new call would wait. */
+    long load() {
+        return waitingBytes + inFlight.size() * size.limit() + (unfenced == null ? 0 : 1);
+    }
+
+    boolean isIdle() {
+        return waiting.isEmpty() && inFlight.isEmpty();
+    }
+
+    boolean isFailing() {
+        return failing;
+    }
+
+    boolean needsFence() {
+        return unfenced != null;
+    }
+
+    void add(CommandCall call) {
+        call.sequence = ++lastSequence;
+        waiting.add(call);
+        waitingBytes += call.size;
+    }
+
+    /** Whether the call that was just added can change {@link #nanosUntilReady}. Saves a wake-up for each call. */
+    boolean isAffectedBy(CommandCall added) {
+        return waiting.size() == expected
+                || (waiting.size() == 1 && (senders == 0 || !inFlight.isEmpty()))
+                || (isFull() && waitingBytes - added.size < size.limit());
+    }
+
+    private boolean isFull() {
+        return waitingBytes >= size.limit();
+    }
+
+    /**
+     * Returns the time until the next request should be sent, or {@link #NEVER} if that depends on another event.
+     *
+     * @param othersWait whether calls are waiting in any lane; they may depend on a fence of this one
+     */
+    long nanosUntilReady(CallOrder order, boolean othersWait, long now) {
+        CommandCall first = waiting.peek();
+        if (unfenced != null) {
+            return inFlight.isEmpty() && othersWait ? Math.max(0, retryAt - now) : NEVER;
+        } else if (first == null || !order.maySend(first)) {
+            return NEVER;
+        } else if (!inFlight.isEmpty()) {
+            return nanosUntilPipelined(first, now);
+        } else if (retryAt - now > 0) {
+            return retryAt - now;
+        }
+        return waiting.size() >= expected || isFull() ? 0 : Math.max(0, lingerDeadline - now);
+    }
+
+    private long nanosUntilPipelined(CommandCall first, long now) {
+        boolean full = isFull();
+        int max = servers.roundTrips.maxInFlight(full, now);
+        LaneRequest previous = inFlight.getLast();
+        if (inFlight.size() >= max
+                || failing
+                || previous.calls.isEmpty()
+                || previous.exchange.server != servers.current()
+                || servers.isLegacy()
+                || !session.isOpen(servers.binding.epoch().number())
+                || session.positionOf(first) >= ClientCommand.MAX_COMMANDS_PER_REQUEST) {
+            return NEVER;
+        }
+        return full ? 0 : Math.max(0, lastSentAt + servers.roundTrips.nanos() / max - now);
+    }
+
+    /** Whether a sender should stay although nothing is ready, because callers are about to call again. */
+    long nanosToLinger(long now) {
+        long remaining = inFlight.isEmpty() ? lingerDeadline - now : 0;
+        expected = remaining > 0 ? expected : 1;
+        return remaining;
+    }
+
+    /** Removes the first waiting call if its caller has gone and it may leave the order; otherwise returns null. */
+    @Nullable
+    CommandCall pollDone(CallOrder order) {
+        CommandCall first = waiting.peek();
+        if (first == null || !first.isDone() || !order.maySend(first)) {
+            return null;
+        }
+        removeFirst();
+        updateResolved();
+        return first;
+    }
+
+    private CommandCall removeFirst() {
+        CommandCall first = waiting.remove();
+        waitingBytes -= first.size;
+        return first;
+    }
+
+    /**
+     * Starts the next request, when {@link #nanosUntilReady} is 0. Returns null if the first caller has just gone.
+     *
+     * <p>A new session is opened by a fence, because the cluster cannot tell a retry of request 1 from a new session
+     * once it has evicted the old one. Servers of version 1 have no fence.
+     */
+    @Nullable
+    LaneRequest start(CallOrder order, long now) {
+        ClusterBinding.Epoch epoch = servers.binding.epoch();
+        boolean legacy = servers.isLegacy();
+        LaneRequest previous = inFlight.peekLast();
+        LaneRequest next;
+        if (previous != null && previous.epoch != epoch.number()) {
+            return null;
+        } else if (previous == null && (unfenced != null || !(legacy || session.isOpen(epoch.number())))) {
+            session.nextRequest(epoch.number());
+            next = LaneRequest.fence(epoch, session, (unfenced == null ? waiting.element() : unfenced).command);
+        } else {
+            CommandCall first = waiting.element();
+            boolean resumes = session.hasNumbered(first, epoch.number()) && !(legacy && first.position > 0);
+            if (previous == null && !resumes) {
+                session.nextRequest(epoch.number());
+            }
+            List<CommandCall> calls = pack(order);
+            if (calls.isEmpty()) {
+                return null;
+            }
+            next = LaneRequest.of(epoch, session, calls, previous);
+        }
+        next.exchange.server = previous == null ? servers.current() : previous.exchange.server;
+        inFlight.add(next);
+        lastSentAt = now;
+        expected = 1;
+        return next;
+    }
+
+    private List<CommandCall> pack(CallOrder order) {
+        List<CommandCall> packed = new ArrayList<>(Math.min(waiting.size(), ClientCommand.MAX_COMMANDS_PER_REQUEST));
+        long bytes = 0;
+        long responseBytes = 0;
+        for (CommandCall call = waiting.peek(); call != null; call = waiting.peek()) {
+            int position = session.positionOf(call);
+            bytes += call.size;
+            responseBytes += call.responseBytes;
+            boolean fits = packed.isEmpty()
+                    || (position == packed.get(0).position + packed.size()
+                            && bytes <= size.limit()
+                            && responseBytes <= CommandChecks.MAX_FETCH_BYTES);
+            if (!fits
+                    || position >= ClientCommand.MAX_COMMANDS_PER_REQUEST
+                    || !order.maySend(call)
+                    || !call.tryBegin()) {
+                break;
+            }
+            session.number(call);
+            packed.add(removeFirst());
+        }
+        return packed;
+    }
+
+    void onAttemptFailed() {
+        failing = true;
+    }
+
+    /** Queues the calls of all requests in flight again. None of them was applied. */
+    void rollBack(boolean backOff, long now) {
+        for (LaneRequest last = inFlight.pollLast(); last != null; last = inFlight.pollLast()) {
+            last.stage = LaneRequest.Stage.ROLLED_BACK;
+            for (int i = last.calls.size() - 1; i >= 0; i--) {
+                CommandCall call = last.calls.get(i);
+                if (call.requeue()) {
+                    waiting.addFirst(call);
+                    waitingBytes += call.size;
+                }
+            }
+        }
+        failing = false;
+        retryAt = backOff ? now + servers.backoffNanos(++consecutiveRollbacks) : now;
+        updateResolved();
+    }
+
+    /** Records the outcome of the oldest request in flight, before its callers learn it. */
+    void resolve(LaneRequest oldest, boolean mayStillBeApplied) {
+        if (mayStillBeApplied) {
+            unfenced = unfenced == null ? oldest.calls.get(0) : unfenced;
+            size.onTrouble(oldest.bytes);
+        } else if (unfenced == null) {
+            resolved = oldest.calls.get(oldest.calls.size() - 1).sequence;
+        }
+    }
+
+    void onFenced() {
+        unfenced = null;
+    }
+
+    /** Removes the waiting calls at the head that a server would reject like this command. */
+    List<CommandCall> removeLike(Command rejected, CallOrder order) {
+        List<CommandCall> removed = new ArrayList<>();
+        for (CommandCall call = waiting.peek();
+                call != null
+                        && order.maySend(call)
+                        && call.command.queue().equals(rejected.queue())
+                        && CommandChecks.role(call.command) == CommandChecks.role(rejected);
+                call = waiting.peek()) {
+            removed.add(removeFirst());
+        }
+        return removed;
+    }
+
+    /**
+     * Ends the oldest request in flight, and sets the linger time. A request costs far more than a command, and callers
+     * often call again right after a response, so the next request waits for them for up to half the last round trip.
+     * Otherwise they would alternate with the callers that are already queued.
+     *
+     * @param queuedBefore the number of waiting calls before its callers were completed
+     */
+    void end(LaneRequest oldest, int queuedBefore, long tookNanos, long now) {
+        inFlight.remove();
+        failing &= !inFlight.isEmpty();
+        consecutiveRollbacks = 0;
+        expected = Math.max(1, Math.min(ClientCommand.MAX_COMMANDS_PER_REQUEST, queuedBefore + oldest.calls.size()));
+        lingerDeadline = now + Math.min(MAX_LINGER_NANOS, tookNanos / 2);
+        updateResolved();
+    }
+
+    private void updateResolved() {
+        if (unfenced == null && inFlight.isEmpty()) {
+            resolved = waiting.isEmpty() ? lastSequence : waiting.element().sequence - 1;
+        }
+    }
+}

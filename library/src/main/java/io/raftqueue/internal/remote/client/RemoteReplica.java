@@ -1,0 +1,436 @@
+package io.raftqueue.internal.remote.client;
+
+import io.raftqueue.ClosedException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.HeapShare;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.replica.call.OpenCall;
+import io.raftqueue.internal.replica.call.OpenCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** The backend of a client, which reaches the cluster through its servers. */
+public final class RemoteReplica implements QueueBackend {
+    private static final long TICK_MILLIS = 20;
+    private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
+
+    /**
+     * A long poll looks the same as a dead server. A periodic stats request distinguishes them, and also finds
+     * messages.
+     */
+    private static final long PROBE_INTERVAL_MILLIS = 2_000;
+
+    /** An application that has asked whether the client is ready will ask again, so probes continue for this long. */
+    private static final long HEALTH_CHECKS_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    private static final long MIN_HEALTH_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Reading stats older than this triggers a refresh. */
+    private static final long MAX_STATS_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private final String name;
+    private final Duration deadline;
+    private final HeapShare heap = HeapBudget.ofThisProcess().share();
+    private final ScheduledThreadPoolExecutor timer;
+    private final OpenCalls calls;
+    private final Lifecycle lifecycle = new Lifecycle();
+    private final ClientThreads threads;
+    private final Servers servers;
+    private final QueueStatsCache queues = new QueueStatsCache();
+    private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
+    private final RequestSender requests;
+    private final ReadBarrierBatcher readBarriers;
+    private final WaitingLeases waitingLeases;
+    private final QueueWatcher watcher;
+    private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
+            new CopyOnWriteArrayList<>();
+    private final AtomicBoolean checkingHealth = new AtomicBoolean();
+    private final Set<String> refreshing = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Servers accept client commands only when all members support level 6, although a server that has just started may
+     * report less.
+     */
+    private volatile int level = CommandCodec.LEVEL_6;
+
+    private volatile long secret;
+    private volatile String serverStatus = "";
+    private volatile long healthCheckedAt = System.nanoTime() - MIN_HEALTH_CHECK_INTERVAL_NANOS;
+    private volatile long healthWantedUntil = System.nanoTime();
+    private volatile @Nullable Long shutdownDeadline;
+
+    /**
+     * Creates a backend that connects on first use.
+     *
+     * @param name the client's name, for threads and messages
+     * @param deadline the timeout for calls that have none
+     * @param tls null for plain HTTP
+     * @param token called for each request; returns null for no token
+     */
+    public RemoteReplica(
+            String name,
+            Duration deadline,
+            List<ServerAddress> servers,
+            @Nullable Supplier<SSLContext> tls,
+            Supplier<@Nullable String> token) {
+        this.name = name;
+        this.deadline = deadline;
+        // Discards tasks after shutdown, because nothing waits for them.
+        this.timer = new ScheduledThreadPoolExecutor(
+                1, DaemonThreads.named("raftqueue-" + name + "-deadlines"), new ThreadPoolExecutor.DiscardPolicy());
+        timer.setRemoveOnCancelPolicy(true);
+        this.calls = new OpenCalls(name, heap);
+        this.threads = new ClientThreads("raftqueue-" + name + "-http");
+        this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, timer);
+        this.requests = new RequestSender(this.servers, lifecycle, threads, this::onFetchResponse);
+        this.readBarriers = new ReadBarrierBatcher(this.servers, this::onResponse);
+        this.waitingLeases = new WaitingLeases(this.servers, lifecycle, threads, timer, queues, this::onFetchResponse);
+        this.watcher = new QueueWatcher(
+                this.servers,
+                lifecycle,
+                timer,
+                queues,
+                waitingLeases::onArrival,
+                (queue, reason) -> rejectionListeners.forEach(each -> each.accept(queue, reason)));
+        var unused = timer.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(this::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+        var unusedToo = timer.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(this::probe),
+                PROBE_INTERVAL_MILLIS,
+                PROBE_INTERVAL_MILLIS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    private void tick() {
+        calls.tick(System.nanoTime(), this::describeState);
+        if (requests.tick()) {
+            checkHealth(); // tells a request that cannot pass from an outage
+        }
+    }
+
+    private void probe() {
+        watcher.queues().forEach(this::refresh);
+        waitingLeases.queues().forEach(this::refresh);
+        if (System.nanoTime() - healthWantedUntil < 0) {
+            checkHealth();
+        }
+    }
+
+    /** Contacts a server in the background, unless the client knows from recent requests that it is healthy. */
+    private void checkHealth() {
+        long now = System.nanoTime();
+        boolean known = servers.lastError().isEmpty() && now - servers.respondedAt() < MIN_HEALTH_CHECK_INTERVAL_NANOS;
+        if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS && !checkingHealth.getAndSet(true)) {
+            healthCheckedAt = now;
+            var unused = requestStats(null, now + deadline.toNanos())
+                    .whenComplete((done, failure) -> checkingHealth.set(false));
+        }
+    }
+
+    private void forgetCluster() {
+        secret = 0;
+        serverStatus = "";
+        queues.clear();
+    }
+
+    private void onFetchResponse(ServerReply reply) {
+        bodies.received(reply.response());
+        onResponse(reply);
+    }
+
+    private void onResponse(ServerReply reply) {
+        updateServerState(reply);
+        queues.update(reply);
+    }
+
+    private void updateServerState(ServerReply reply) {
+        ProtocolResponse response = reply.response();
+        level = Math.max(CommandCodec.LEVEL_6, response.level());
+        if (response.secret() != 0) {
+            secret = response.secret();
+        }
+        if (!response.statusLine().isEmpty()) {
+            serverStatus = response.statusLine();
+        }
+    }
+
+    @Override
+    public String id() {
+        return name;
+    }
+
+    @Override
+    public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
+        command.checkNames();
+        var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
+        if (calls.admit(call) && !requests.add(call)) {
+            call.reject(closedException());
+        }
+        return call.caller;
+    }
+
+    @Override
+    public boolean hasPendingCallsOnThisThread() {
+        return requests.hasPendingCallsOnThisThread();
+    }
+
+    @Override
+    public long clusterUid(long queueUid) {
+        return ClusterEpochs.untag(queueUid, servers.binding.epoch().number());
+    }
+
+    /** Returns what the last response said about the cluster. */
+    public ServerInfo serverInfo() {
+        return servers.info();
+    }
+
+    @Override
+    public int formatLevel() {
+        return level;
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(long deadlineNanos) {
+        return requestStats(null, deadlineNanos);
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier(String queue, long deadlineNanos) {
+        return requestStats(queue, deadlineNanos);
+    }
+
+    private CompletableFuture<Void> requestStats(@Nullable String queue, long deadlineNanos) {
+        OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
+        if (lifecycle.isStopped()) {
+            call.fail(closedException());
+        } else if (calls.admit(call)) {
+            readBarriers.add(queue, call);
+        }
+        return call.caller;
+    }
+
+    /**
+     * Refreshes the stats unless a refresh is in flight. Runs on the timer, because this thread may hold a wait queue's
+     * or worker's lock, and a fast response would notify the listeners on the requesting thread.
+     */
+    private void refresh(String queue) {
+        if (!lifecycle.isStopped() && refreshing.add(queue)) {
+            timer.execute(() -> {
+                var unused = requestStats(queue, System.nanoTime() + deadline.toNanos())
+                        .whenComplete((done, failure) -> refreshing.remove(queue));
+            });
+        }
+    }
+
+    @Override
+    public @Nullable ReplicatedQueueStats queueStats(String queue) {
+        if (queues.isOlder(queue, System.nanoTime() - MAX_STATS_AGE_NANOS)) {
+            refresh(queue);
+        }
+        return queues.stats(queue);
+    }
+
+    @Override
+    public List<ReplicatedQueueStats> allQueueStats() {
+        return queues.all();
+    }
+
+    /** Refreshes the stats of all queues that this client may browse, for {@link #allQueueStats}. */
+    public CompletableFuture<Void> refreshAllStats() {
+        return sendReadOnly(new ClientRequest.GetAllStats(), deadline.toNanos()).thenAccept(reply -> {
+            updateServerState(reply);
+            queues.replaceAll(reply);
+        });
+    }
+
+    /** Sends a read-only request. */
+    private CompletableFuture<ServerReply> sendReadOnly(ClientRequest request, long nanos) {
+        long end = System.nanoTime() + nanos;
+        CompletableFuture<ServerReply> response = servers.sendAsync(
+                new Exchange(null), request, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
+        // An attempt on an unresponsive server may take far longer.
+        Future<?> late = timer.schedule(
+                () -> response.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
+        return response.handle((reply, failure) -> {
+            late.cancel(false);
+            if (failure instanceof ClosedException) {
+                throw lifecycle.isStopped()
+                        ? closedException()
+                        : new NoLeaderException(
+                                "no server responded in time; nothing was changed, retry is safe: " + describeState());
+            } else if (failure != null) {
+                throw failure instanceof CompletionException known ? known : new CompletionException(failure);
+            }
+            ClientFailure rejection = reply.response().failures().get(0);
+            if (rejection != null) {
+                throw rejection.exception();
+            }
+            return reply;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
+        if (limit == 0) {
+            ReplicatedQueueStats stats = queues.stats(queue);
+            return CompletableFuture.completedFuture(
+                    new Messages(stats == null ? 0 : stats.uid(), List.of(), 0, Map.of()));
+        }
+        return sendReadOnly(new ClientRequest.Browse(queue, states, fromId, limit), deadline.toNanos())
+                .thenApply(reply -> {
+                    onResponse(reply);
+                    bodies.browsed(queue, reply.response());
+                    Messages found = reply.response().messages();
+                    return found == null ? new Messages(0, List.of(), 0, Map.of()) : found;
+                });
+    }
+
+    @Override
+    public long secret() {
+        return secret;
+    }
+
+    @Override
+    public MessageBody body(long bodyQueue, long body) {
+        MessageBody received = bodies.received(bodyQueue, body);
+        if (received != null) {
+            return received;
+        }
+        BodyCache.BrowsedBody seen = bodies.browsed(bodyQueue, body);
+        byte[] bytes = seen == null ? null : seen.bytes();
+        if (seen != null && bytes == null) {
+            var wanted = new ClientRequest.Read(seen.queue(), seen.id(), bodyQueue, body);
+            List<ProtocolResponse.Body> found =
+                    sendReadOnly(wanted, deadline.toNanos()).join().response().bodies();
+            bytes = found.isEmpty() ? null : found.get(0).bytes();
+        }
+        if (bytes == null) {
+            throw new IllegalStateException("the server no longer has the body of this message");
+        }
+        return MessageCodec.decode(bytes);
+    }
+
+    @Override
+    public @Nullable MessageBody cachedBody(long bodyQueue, long body) {
+        return bodies.received(bodyQueue, body);
+    }
+
+    @Override
+    public void releaseBodies(Result.Taken taken) {
+        bodies.release(taken);
+    }
+
+    @Override
+    public void onArrival(Consumer<String> listener) {
+        queues.listeners.add(listener);
+    }
+
+    @Override
+    public void watchQueue(String queue, boolean leases) {
+        if (!leases || !waitingLeases.isPolling(queue)) {
+            watcher.watch(queue, leases);
+        }
+    }
+
+    @Override
+    public boolean leasesOnArrival() {
+        return true;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<Result> leaseOnArrival(
+            DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
+        return waitingLeases.start(lease, maxWaitNanos, onLeased, late);
+    }
+
+    @Override
+    public void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener) {
+        rejectionListeners.add(listener);
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return servers.lastError().isEmpty();
+    }
+
+    @Override
+    public List<String> notReady() {
+        healthWantedUntil = System.nanoTime() + HEALTH_CHECKS_NANOS;
+        checkHealth();
+        String lastError = servers.lastError();
+        return lastError.isEmpty() ? List.of() : List.of(lastError);
+    }
+
+    @Override
+    public String describeState() {
+        String lastError = servers.lastError();
+        return "a client of " + servers
+                + (lastError.isEmpty() ? "" : "; the last error was " + lastError)
+                + (serverStatus.isEmpty() ? "" : "; last known status: " + serverStatus);
+    }
+
+    private ClosedException closedException() {
+        return new ClosedException("not applied: client " + name + " is closed");
+    }
+
+    @Override
+    public long beginShutdown() {
+        Long begun = shutdownDeadline;
+        long end = begun == null ? System.nanoTime() + SHUTDOWN_TIMEOUT_NANOS : begun;
+        shutdownDeadline = end;
+        return end;
+    }
+
+    @Override
+    public void close() {
+        if (!lifecycle.beginClose()) {
+            lifecycle.awaitClosed();
+            return;
+        }
+        try {
+            requests.close(beginShutdown(), this::closedException);
+            calls.close(this::closedException); // first, because it knows which calls may have been applied
+            servers.close();
+            threads.close();
+            timer.shutdownNow();
+            heap.close();
+        } finally {
+            lifecycle.finishClose();
+        }
+    }
+}

@@ -1,0 +1,482 @@
+package io.raftqueue.internal.remote.client;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.ClosedException;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.remote.ClientFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends a client's commands through its {@link Lane}s, and owns their lock. A request is retried under the same numbers,
+ * so the state machine applies it only once.
+ *
+ * <p>Each request in flight has a thread. It makes the first attempt at once, then waits until its request is the
+ * oldest of the lane, retries it if necessary, and completes its callers. It does so without the lock, because callers
+ * add commands while holding their own locks.
+ */
+final class RequestSender {
+    private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
+
+    private final Servers servers;
+    private final Lifecycle lifecycle;
+    private final Executor threads;
+    private final Consumer<ServerReply> onResponse;
+
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition idle = lock.newCondition();
+
+    @GuardedBy("lock")
+    private final List<Lane> lanes;
+
+    /** Used under the lock, except where its Javadoc allows otherwise. */
+    private final CallOrder order;
+
+    /**
+     * @param lifecycle the client's lifecycle, which {@link #close} stops
+     * @param onResponse receives each response before the callers do
+     */
+    RequestSender(Servers servers, Lifecycle lifecycle, Executor threads, Consumer<ServerReply> onResponse) {
+        this.servers = servers;
+        this.lifecycle = lifecycle;
+        this.threads = threads;
+        this.onResponse = onResponse;
+        List<Lane> all = new ArrayList<>();
+        while (all.size() < CallOrder.LANES) {
+            all.add(new Lane(servers, lock.newCondition(), lock.newCondition()));
+        }
+        this.lanes = all;
+        this.order = new CallOrder(all);
+    }
+
+    boolean hasPendingCallsOnThisThread() {
+        return order.hasPendingCallsOnThisThread();
+    }
+
+    /**
+     * Adds a call that {@code OpenCalls} has admitted. Returns false if the sender is closed. Never blocks or completes
+     * a caller.
+     */
+    boolean add(CommandCall call) {
+        lock.lock();
+        try {
+            if (lifecycle.isStopped()) {
+                return false;
+            }
+            call.enqueue();
+            long now = System.nanoTime();
+            Lane lane = order.assign(call, now);
+            if (call.dependencies != null) {
+                wakeAll(now);
+            } else if (lane.isAffectedBy(call)) {
+                wake(lane, now);
+            }
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Aborts requests that nobody needs if others wait behind them, and releases calls that timed out in a queue. Returns
+     * whether a request is failing.
+     */
+    boolean tick() {
+        List<CommandCall> done = new ArrayList<>(0);
+        boolean failing = false;
+        lock.lock();
+        try {
+            for (Lane lane : lanes) {
+                for (CommandCall call = lane.pollDone(order); call != null; call = lane.pollDone(order)) {
+                    done.add(call);
+                }
+                failing |= lane.isFailing();
+                LaneRequest oldest = lane.inFlight.peek();
+                if (oldest != null && oldest.isUnwanted() && (lane.inFlight.size() > 1 || hasWaitingCalls())) {
+                    oldest.exchange.abort();
+                }
+            }
+            wakeAll(System.nanoTime());
+        } finally {
+            lock.unlock();
+        }
+        done.forEach(CommandCall::discardIfDone);
+        return failing;
+    }
+
+    private boolean hasWaitingCalls() {
+        lock.lock();
+        try {
+            for (Lane lane : lanes) {
+                if (!lane.waiting.isEmpty()) {
+                    return true;
+                }
+            }
+            return false;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private long nanosUntilReady(Lane lane, long now) {
+        return lane.nanosUntilReady(order, lane.needsFence() && hasWaitingCalls(), now);
+    }
+
+    @GuardedBy("lock")
+    private void wakeAll(long now) {
+        boolean allIdle = true;
+        for (Lane lane : lanes) {
+            wake(lane, now);
+            allIdle &= lane.isIdle();
+        }
+        if (allIdle) {
+            idle.signalAll();
+        }
+    }
+
+    /** Makes sure that a thread attends to the lane's next request. */
+    @GuardedBy("lock")
+    private void wake(Lane lane, long now) {
+        if (lifecycle.isStopped() || nanosUntilReady(lane, now) == Lane.NEVER) {
+            return;
+        }
+        if (lane.senders > lane.inFlight.size()) {
+            lane.ready.signal();
+            return;
+        }
+        try {
+            threads.execute(() -> serve(lane));
+            lane.senders++;
+        } catch (OverloadedException e) {
+            LOG.debug("no thread could be started for a request; the next tick tries again", e);
+        }
+    }
+
+    private void serve(Lane lane) {
+        try {
+            for (LaneRequest request = next(lane); request != null; request = next(lane)) {
+                if (request.fenceFor == null) {
+                    send(lane, request);
+                } else {
+                    fence(lane, request, request.fenceFor);
+                }
+            }
+        } finally {
+            lock.lock();
+            try {
+                lane.senders--;
+                wake(lane, System.nanoTime());
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** Waits for the lane's next request. Returns null if there is none in sight. */
+    private @Nullable LaneRequest next(Lane lane) {
+        lock.lock();
+        try {
+            while (!lifecycle.isStopped() && lane.senders <= lane.inFlight.size() + 1) {
+                discardDone(lane);
+                long now = System.nanoTime();
+                long nanos = nanosUntilReady(lane, now);
+                LaneRequest request = nanos == 0 ? lane.start(order, now) : null;
+                if (request != null) {
+                    wake(lane, now);
+                    return request;
+                } else if (nanos == Lane.NEVER) {
+                    nanos = lane.nanosToLinger(now);
+                    if (nanos <= 0) {
+                        break;
+                    }
+                }
+                long unused = lane.ready.awaitNanos(nanos);
+            }
+            return null;
+        } catch (InterruptedException closing) {
+            return null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Releases the lock while it notifies the callers. */
+    @GuardedBy("lock")
+    private void discardDone(Lane lane) {
+        for (CommandCall call = lane.pollDone(order); call != null; call = lane.pollDone(order)) {
+            wakeAll(System.nanoTime());
+            lock.unlock();
+            try {
+                call.discardIfDone();
+            } finally {
+                lock.lock();
+            }
+        }
+    }
+
+    /**
+     * The outcome of an attempt. If both values are null, it may be repeated.
+     *
+     * @param retryNow whether a retry needs no backoff, because no server has failed
+     */
+    private record Outcome(
+            @Nullable ServerReply reply, @Nullable RuntimeException failure, boolean retryNow) {
+        boolean isFinal() {
+            return reply != null || failure != null;
+        }
+    }
+
+    private void send(Lane lane, LaneRequest request) {
+        Outcome outcome = attempt(lane, request);
+        if (!awaitOldest(lane, request)) {
+            return;
+        }
+        while (!rollBack(lane, request, outcome)) {
+            if (outcome.isFinal() || lifecycle.isStopped() || request.shouldGiveUp()) {
+                finish(lane, request, outcome);
+                return;
+            }
+            request.exchange.backOff(outcome.retryNow ? 0 : servers.backoffNanos(request.exchange.attempts));
+            outcome = attempt(lane, request);
+        }
+    }
+
+    private Outcome attempt(Lane lane, LaneRequest request) {
+        Outcome outcome;
+        boolean retryable;
+        LaneSession.State session = null;
+        try {
+            ServerReply reply = servers.attempt(request.exchange, request.toClientRequest());
+            session = LaneRequest.sessionState(reply);
+            outcome = new Outcome(reply, null, true);
+            retryable = session == LaneSession.State.EXPIRED;
+        } catch (AttemptFailure e) {
+            if (e.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
+                servers.roundTrips.suspendPipelining(System.nanoTime());
+            }
+            outcome = new Outcome(
+                    null, null, e.kind == AttemptFailure.Kind.OUT_OF_ORDER || e.kind == AttemptFailure.Kind.ABORTED);
+            retryable = true;
+        } catch (ClusterBinding.ClusterChangedException e) {
+            outcome = new Outcome(null, request.abandoned(String.valueOf(e.getMessage())), true);
+            retryable = true;
+        } catch (RuntimeException | Error e) {
+            RuntimeException failure =
+                    e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+            boolean unknown = request.exchange.maybeApplied && !(e instanceof OutcomeUnknownException);
+            outcome = new Outcome(null, unknown ? Server.rejectedOnRetry(String.valueOf(e)) : failure, true);
+            retryable = e instanceof MessageTooLargeException && request.calls.size() > 1;
+        }
+        lock.lock();
+        try {
+            if (session != null) {
+                lane.session.update(request.session, session);
+            }
+            if (outcome.failure instanceof MessageTooLargeException && retryable) {
+                lane.size.onTooLarge(request.bytes);
+            }
+            if (outcome.reply == null || retryable) {
+                lane.onAttemptFailed();
+            }
+            request.stage = retryable && !request.exchange.maybeApplied
+                    ? LaneRequest.Stage.NOT_APPLIED
+                    : LaneRequest.Stage.ATTEMPTED;
+            lane.progress.signalAll();
+        } finally {
+            lock.unlock();
+        }
+        return outcome;
+    }
+
+    /** Returns false if an older request has rolled this one back. */
+    private boolean awaitOldest(Lane lane, LaneRequest request) {
+        lock.lock();
+        try {
+            while (request.stage != LaneRequest.Stage.ROLLED_BACK && lane.inFlight.peek() != request) {
+                lane.progress.awaitUninterruptibly();
+            }
+            return request.stage != LaneRequest.Stage.ROLLED_BACK;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Queues the calls in flight again if none of them was applied, so that they can time out as "not applied", be split,
+     * or use a new session.
+     */
+    private boolean rollBack(Lane lane, LaneRequest oldest, Outcome outcome) {
+        lock.lock();
+        try {
+            if (oldest.stage != LaneRequest.Stage.NOT_APPLIED) {
+                return false;
+            }
+            while (lane.inFlight.stream().anyMatch(each -> each.stage == LaneRequest.Stage.FIRST_ATTEMPT)) {
+                lane.progress.awaitUninterruptibly();
+            }
+            if (lifecycle.isStopped()
+                    || lane.inFlight.stream().anyMatch(each -> each.stage != LaneRequest.Stage.NOT_APPLIED)) {
+                return false;
+            }
+            lane.rollBack(!outcome.retryNow, System.nanoTime());
+            lane.progress.signalAll();
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void finish(Lane lane, LaneRequest request, Outcome outcome) {
+        long tookNanos = System.nanoTime() - request.exchange.startedAt;
+        ServerReply reply = outcome.reply;
+        int queued;
+        lock.lock();
+        try {
+            lane.resolve(request, reply == null && request.exchange.maybeApplied);
+            if (reply != null && request.exchange.attempts == 1) {
+                lane.size.onResponse(request.bytes, tookNanos);
+            }
+            queued = lane.waiting.size();
+        } finally {
+            lock.unlock();
+        }
+        try {
+            if (reply != null) {
+                publish(reply);
+                request.complete(reply);
+            } else if (outcome.failure != null) {
+                request.fail(outcome.failure);
+            } else {
+                request.fail(request.abandoned(
+                        lifecycle.isStopped()
+                                ? "the client was closed before a server responded"
+                                : "the request did not get through, and the last error was " + servers.lastError()));
+            }
+        } finally {
+            end(lane, request, queued, tookNanos);
+        }
+    }
+
+    /** The callers must be completed even if a listener fails, or fetched messages would be lost. */
+    private void publish(ServerReply reply) {
+        try {
+            onResponse.accept(reply);
+        } catch (RuntimeException | Error e) {
+            LOG.error("a listener for responses failed", e);
+        }
+    }
+
+    private void end(Lane lane, LaneRequest request, int queued, long tookNanos) {
+        lock.lock();
+        try {
+            long now = System.nanoTime();
+            lane.end(request, queued, tookNanos, now);
+            lane.progress.signalAll();
+            wakeAll(now);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Opens the lane's session, or makes sure that a request that was given up is not applied after later calls. */
+    private void fence(Lane lane, LaneRequest request, Command authorizedBy) {
+        RuntimeException rejection = null;
+        boolean responded = true;
+        try {
+            ServerReply reply = servers.send(request.exchange, request.toClientRequest(), this::hasWaitingCalls);
+            ClientFailure failure = reply.response().failures().get(0);
+            rejection = failure == null ? null : failure.exception();
+            publish(reply);
+        } catch (UnsupportedOperationException | ClusterBinding.ClusterChangedException e) {
+            onFenceEnded(lane, request, null);
+            end(lane, request, 0, 0);
+            return;
+        } catch (ClosedException noLongerNeeded) {
+            responded = false;
+        } catch (RuntimeException | Error e) {
+            rejection = e instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
+        }
+        List<CommandCall> rejected = List.of();
+        lock.lock();
+        try {
+            if (rejection != null && !lane.needsFence()) {
+                rejected = lane.removeLike(authorizedBy, order);
+            } else if (responded) {
+                onFenceEnded(lane, request, rejection == null ? LaneSession.State.OPEN : null);
+            }
+            end(lane, request, 0, 0);
+        } finally {
+            lock.unlock();
+        }
+        for (CommandCall call : rejected) {
+            if (!call.discardIfDone()) {
+                call.reject(Objects.requireNonNull(rejection));
+            }
+        }
+    }
+
+    /** Also called for a fence that is impossible, because waiting for it would block the lane for good. */
+    private void onFenceEnded(Lane lane, LaneRequest request, LaneSession.@Nullable State session) {
+        lock.lock();
+        try {
+            if (session != null) {
+                lane.session.update(request.session, session);
+            }
+            lane.onFenced();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Waits until the deadline for all calls to complete, then stops sending and fails the calls that were not sent. */
+    void close(long deadlineNanos, Supplier<RuntimeException> notApplied) {
+        for (CommandCall call : drain(deadlineNanos, notApplied)) {
+            call.reject(notApplied.get());
+        }
+    }
+
+    /** Returns the calls that are still queued. */
+    private List<CommandCall> drain(long deadlineNanos, Supplier<RuntimeException> notApplied) {
+        boolean interrupted = false;
+        lock.lock();
+        try {
+            for (long remaining = deadlineNanos - System.nanoTime();
+                    remaining > 0 && !lanes.stream().allMatch(Lane::isIdle);
+                    remaining = deadlineNanos - System.nanoTime()) {
+                try {
+                    long unused = idle.awaitNanos(remaining);
+                } catch (InterruptedException e) {
+                    // Services are often stopped by interrupt, and their sends still get the full timeout.
+                    interrupted = true;
+                }
+            }
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+            lifecycle.stop(notApplied);
+            List<CommandCall> unsent = new ArrayList<>();
+            for (Lane lane : lanes) {
+                unsent.addAll(lane.waiting);
+                lane.waiting.clear();
+                lane.ready.signalAll();
+            }
+            return unsent;
+        } finally {
+            lock.unlock();
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package io.raftqueue.internal.remote.client;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.httpclient.ClientResponse;
+import io.raftqueue.internal.httpclient.ConnectionErrors;
+import io.raftqueue.internal.httpclient.ConnectionPool;
+import io.raftqueue.internal.httpclient.ErrorResponses;
+import io.raftqueue.internal.httpclient.HttpRequest;
+import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.wire.MalformedBytesException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One address of the cluster. It turns a request into one HTTP exchange, and classifies the outcome. Thread-safe. */
+final class Server implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Server.class);
+
+    /** A server that supports only version 1 is tested again after this time, because it may have been upgraded. */
+    private static final long DOWNGRADE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The duration of larger exchanges says little about the round-trip time. */
+    private static final int MAX_SAMPLE_BYTES = 16 << 10;
+
+    private static final int OK = 200;
+    private static final int BAD_REQUEST = 400;
+    private static final int UNAUTHORIZED = 401;
+    private static final int FORBIDDEN = 403;
+    private static final int TOO_LARGE = 413;
+    private static final int TOO_MANY_REQUESTS = 429;
+    private static final String BYTES = "application/octet-stream";
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record HttpReply(
+            int status,
+            byte[] body,
+            @Nullable String location,
+            @Nullable String retryAfter) {}
+
+    final ConnectionPool connections;
+    private final Supplier<@Nullable String> token;
+    private final RoundTrips roundTrips;
+
+    /** The long polls in flight. */
+    private final Set<Exchange> waits = ConcurrentHashMap.newKeySet();
+
+    private volatile long downgradedUntil = System.nanoTime();
+    private volatile long retryAt = System.nanoTime();
+
+    /** Whether its latest response was a redirect. */
+    volatile boolean redirects;
+
+    Server(ConnectionPool connections, Supplier<@Nullable String> token, RoundTrips roundTrips) {
+        this.connections = connections;
+        this.token = token;
+        this.roundTrips = roundTrips;
+    }
+
+    /** Whether this server supports only protocol version 1. */
+    boolean isLegacy() {
+        return System.nanoTime() - downgradedUntil < 0;
+    }
+
+    /** Returns how long this server has asked the client to wait with {@code Retry-After}; 0 or less if it has not. */
+    long nanosUntilRetry() {
+        return retryAt - System.nanoTime();
+    }
+
+    /** Ends the long polls, which cannot tell a dead server from an empty queue. */
+    void interruptWaits() {
+        waits.forEach(Exchange::interruptAttempt);
+    }
+
+    /**
+     * Sends the request once.
+     *
+     * @param timeoutMillis the longest time without progress
+     * @throws io.raftqueue.RaftQueueException if the request was rejected as a whole, and a retry would not help
+     */
+    ProtocolResponse send(Exchange exchange, ClientRequest request, @Nullable UUID cluster, int timeoutMillis)
+            throws AttemptFailure {
+        HttpReply reply = null;
+        if (!isLegacy()) {
+            reply = post(exchange, request, ClientRequest.VERSION, cluster, timeoutMillis);
+            // Release 0.2.0 has no other way to say which versions it supports.
+            if (reply.status == BAD_REQUEST && !problem(reply, "type", "").isEmpty()) {
+                downgradedUntil = System.nanoTime() + DOWNGRADE_NANOS;
+                reply = null;
+            }
+        }
+        if (reply == null) {
+            if (request.minVersion() > ClientRequest.VERSION_1) {
+                throw new AttemptFailure(AttemptFailure.Kind.UNSUPPORTED, "it runs an older release", false);
+            }
+            reply = post(exchange, request, ClientRequest.VERSION_1, null, timeoutMillis);
+        }
+        redirects = ErrorResponses.isRedirect(reply.status);
+        if (reply.status != OK) {
+            throw rejection(reply, exchange.maybeApplied);
+        }
+        try {
+            return ProtocolResponse.decode(reply.body);
+        } catch (MalformedBytesException e) {
+            throw new AttemptFailure(AttemptFailure.Kind.SERVER, String.valueOf(e.getMessage()), true);
+        } catch (RuntimeException | Error e) {
+            throw readFailure(e);
+        }
+    }
+
+    private HttpReply post(
+            Exchange exchange, ClientRequest request, int version, @Nullable UUID cluster, int timeoutMillis)
+            throws AttemptFailure {
+        String bearerToken = token();
+        List<String> headers = bearerToken == null
+                ? List.of("Content-Type", BYTES)
+                : List.of("Content-Type", BYTES, "Authorization", "Bearer " + bearerToken);
+        var http = new HttpRequest("POST", "/client", headers, request.encode(version, cluster));
+        boolean longPoll = request.waitMillis() > 0;
+        if (!exchange.beginIo()) {
+            throw new AttemptFailure(AttemptFailure.Kind.ABORTED, "aborted", false);
+        }
+        if (longPoll) {
+            waits.add(exchange);
+        }
+        long start = System.nanoTime();
+        try (ClientResponse response = connections.send(http, timeoutMillis, request.waitMillis())) {
+            byte[] body = response.readAllBytes();
+            if (response.status() == OK) {
+                if (!longPoll && http.body().length + body.length <= MAX_SAMPLE_BYTES) {
+                    roundTrips.add(System.nanoTime() - start);
+                }
+                return new HttpReply(OK, body, null, null);
+            }
+            return new HttpReply(response.status(), body, response.header("Location"), response.header("Retry-After"));
+        } catch (IOException e) {
+            redirects = false;
+            throw new AttemptFailure(
+                    exchange.endIo() ? AttemptFailure.Kind.ABORTED : AttemptFailure.Kind.SERVER,
+                    ConnectionErrors.reason(
+                            e,
+                            "give the ca.pem of its cluster by tls(Tls.trust(file))",
+                            "begin its address with http://"),
+                    !(e instanceof NotSentException));
+        } catch (RuntimeException | Error e) {
+            throw readFailure(e);
+        } finally {
+            exchange.endIo();
+            if (longPoll) {
+                waits.remove(exchange);
+            }
+        }
+    }
+
+    private @Nullable String token() throws AttemptFailure {
+        String supplied;
+        try {
+            supplied = token.get();
+        } catch (Throwable e) { // thrown by application code
+            throw new AttemptFailure(AttemptFailure.Kind.SERVER, "the token supplier failed: " + e, false);
+        } finally {
+            boolean unused = Thread.interrupted(); // an interrupt left by the supplier would close every connection
+        }
+        if (supplied != null && !supplied.strip().chars().allMatch(c -> c > ' ' && c < 127)) {
+            throw new AttemptFailure(
+                    AttemptFailure.Kind.SERVER,
+                    "the token contains whitespace or a character that is not printable ASCII",
+                    false);
+        }
+        return supplied == null ? null : supplied.strip();
+    }
+
+    /** Retries after an error such as OutOfMemoryError, because the fetched messages would otherwise be lost. */
+    private static AttemptFailure readFailure(Throwable failure) {
+        LOG.error("a server's response could not be read; retrying", failure);
+        return new AttemptFailure(AttemptFailure.Kind.SERVER, String.valueOf(failure), true);
+    }
+
+    /**
+     * Handles the rejection of a whole request by a node or proxy. Returns the exception for the callers, or throws to
+     * fail over.
+     *
+     * @param maybeApplied whether an earlier attempt may have been applied
+     */
+    private RuntimeException rejection(HttpReply reply, boolean maybeApplied) throws AttemptFailure {
+        int status = reply.status;
+        if (ErrorResponses.isRedirect(status)) {
+            throw new AttemptFailure(
+                    AttemptFailure.Kind.REDIRECT, ErrorResponses.redirect(status, reply.location), false);
+        }
+        String detail = problem(reply, "detail", "not a response from a RaftQueue server");
+        String type = problem(reply, "type", "");
+        // A node's own 503 concerns only that node, and a load balancer has others behind the same address.
+        if (status == TOO_MANY_REQUESTS || type.isEmpty()) {
+            long millis = Math.max(0, ErrorResponses.retryAfterMillis(reply.retryAfter));
+            retryAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        }
+        ClientFailure.Kind kind = switch (status) {
+            case UNAUTHORIZED, FORBIDDEN -> ClientFailure.Kind.NOT_ALLOWED;
+            case TOO_LARGE -> ClientFailure.Kind.TOO_LARGE;
+            default -> ClientFailure.Kind.UNAVAILABLE;
+        };
+        if (kind == ClientFailure.Kind.TOO_LARGE && maybeApplied) {
+            // A retry would never succeed, and would block all later requests.
+            return rejectedOnRetry("HTTP " + status + ": " + detail);
+        } else if (kind == ClientFailure.Kind.UNAVAILABLE || maybeApplied) {
+            throw new AttemptFailure(
+                    AttemptFailure.Kind.SERVER,
+                    "HTTP " + status + ": " + detail,
+                    ErrorResponses.isOutcomeUnknown(status, type));
+        }
+        return new ClientFailure(kind, "not applied: " + detail).exception();
+    }
+
+    /** A rejection reveals nothing about an earlier attempt whose response was lost. */
+    static OutcomeUnknownException rejectedOnRetry(String reason) {
+        return new OutcomeUnknownException(
+                "outcome unknown: it may have been applied, but the response was lost; the retry was rejected ("
+                        + reason + ")");
+    }
+
+    private static String problem(HttpReply reply, String field, String otherwise) {
+        try {
+            String text = Problems.JSON.readTree(reply.body).path(field).asText("");
+            return text.isEmpty() ? otherwise : text;
+        } catch (IOException noJson) {
+            return otherwise;
+        }
+    }
+
+    /** Loaded lazily on the first rejection, because loading takes longer than starting a client and sending. */
+    private static final class Problems {
+        static final ObjectMapper JSON = new ObjectMapper();
+    }
+
+    @Override
+    public String toString() {
+        return connections.server().toString();
+    }
+
+    @Override
+    public void close() {
+        connections.close();
+    }
+}

@@ -1,0 +1,327 @@
+package io.raftqueue.internal.remote.client;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.ClosedException;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.httpclient.ConnectionPool;
+import io.raftqueue.internal.httpclient.ServerAddress;
+import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.remote.ServerInfo;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends requests with failover, and prefers the leader. Any request can be retried, because the state machine
+ * deduplicates commands. The client fails over after 2 s without progress. Thread-safe.
+ */
+final class Servers implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Servers.class);
+    private static final int INITIAL_TIMEOUT_MILLIS = 2_000;
+
+    /** The timeout doubles with each attempt, at most this often. */
+    private static final int MAX_TIMEOUT_DOUBLINGS = 3;
+
+    /** Callers that wait for a message have no deadline, so an outage is logged after this time. */
+    private static final long OUTAGE_WARNING_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** The leader may be reachable only by other members, so the search for it is not repeated sooner. */
+    private static final long LEADER_SEARCH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long INITIAL_BACKOFF_MILLIS = 20;
+    private static final long MAX_BACKOFF_MILLIS = 1_000;
+
+    final RoundTrips roundTrips = new RoundTrips();
+    final ClusterBinding binding;
+    private final LimitedWarnings outageWarnings = new LimitedWarnings(1, LOG::warn);
+    private final List<Server> servers;
+    private final Executor threads;
+    private volatile boolean closed;
+
+    /** The index of the server for new requests. */
+    private volatile int current;
+
+    /** Why the last request got no response, or empty if it got one. */
+    private volatile String lastError = "no server has been contacted yet";
+
+    private volatile long respondedAt = System.nanoTime();
+    private volatile ServerInfo info = ServerInfo.UNKNOWN;
+
+    @GuardedBy("this")
+    private String searchedLeader = "";
+
+    @GuardedBy("this")
+    private long searchedAt;
+
+    /**
+     * Creates the connections to one cluster.
+     *
+     * @param tls null for plain HTTP
+     * @param token called for each request; returns null for no token
+     */
+    Servers(
+            List<ServerAddress> addresses,
+            @Nullable Supplier<SSLContext> tls,
+            Supplier<@Nullable String> token,
+            ClusterBinding binding,
+            Executor threads,
+            ScheduledExecutorService timer) {
+        this.servers = addresses.stream()
+                .map(address -> new Server(new ConnectionPool(address, tls, timer), token, roundTrips))
+                .toList();
+        this.binding = binding;
+        this.threads = threads;
+    }
+
+    /**
+     * Makes one attempt, and fails over if it fails.
+     *
+     * @throws io.raftqueue.RaftQueueException if the request was rejected as a whole, and a retry would not help
+     * @throws ClusterBinding.ClusterChangedException if the exchange is for a cluster that the client has left
+     */
+    ServerReply attempt(Exchange exchange, ClientRequest request) throws AttemptFailure {
+        int index = exchange.attempts == 0 && exchange.server != Exchange.ANY_SERVER ? exchange.server : current;
+        exchange.server = index;
+        try {
+            ServerReply reply = attempt(index, exchange, request);
+            lastError = "";
+            respondedAt = System.nanoTime();
+            info = reply.response().server();
+            followLeader(index, reply.response().server());
+            return reply;
+        } catch (AttemptFailure e) {
+            exchange.maybeApplied |= request.isWrite() && e.outcomeUnknown;
+            onFailure(index, exchange, request, e);
+            throw e;
+        } catch (NotAllowedException e) {
+            lastError = String.valueOf(e.getMessage());
+            throw e;
+        }
+    }
+
+    private ServerReply attempt(int index, Exchange exchange, ClientRequest request) throws AttemptFailure {
+        ClusterBinding.Epoch epoch = binding.epoch();
+        if (exchange.epoch != null && exchange.epoch.number() != epoch.number()) {
+            throw new ClusterBinding.ClusterChangedException();
+        }
+        int timeoutMillis = INITIAL_TIMEOUT_MILLIS << Math.min(exchange.attempts++, MAX_TIMEOUT_DOUBLINGS);
+        long sentAt = System.nanoTime();
+        ProtocolResponse response = servers.get(index).send(exchange, request, epoch.cluster(), timeoutMillis);
+        checkDefinitive(index, response);
+        // A write is bound from the start, or else has already been applied.
+        if (!binding.onServed(index, response.server().cluster()) && !request.isWrite()) {
+            throw new AttemptFailure(AttemptFailure.Kind.WRONG_CLUSTER, "it is in another cluster", false);
+        }
+        return new ServerReply(
+                response, epoch.number(), sentAt + TimeUnit.MILLISECONDS.toNanos(response.waitedMillis()));
+    }
+
+    private void checkDefinitive(int index, ProtocolResponse response) throws AttemptFailure {
+        ClientFailure retryable = null;
+        boolean unknown = response.failures().size() < response.results().size();
+        for (ClientFailure each : response.failures().values()) {
+            retryable = each.isTransient() ? each : retryable;
+            unknown |= !each.isRetryableAndNotApplied();
+        }
+        if (retryable == null) {
+            return;
+        }
+        AttemptFailure.Kind kind = switch (retryable.kind()) {
+            case WRONG_CLUSTER -> AttemptFailure.Kind.WRONG_CLUSTER;
+            case OUT_OF_ORDER -> AttemptFailure.Kind.OUT_OF_ORDER;
+            default -> AttemptFailure.Kind.SERVER;
+        };
+        UUID cluster = response.server().cluster();
+        if (kind == AttemptFailure.Kind.WRONG_CLUSTER && cluster != null) {
+            binding.onRejected(index, cluster);
+        }
+        throw new AttemptFailure(kind, retryable.text(), unknown);
+    }
+
+    private void onFailure(int index, Exchange exchange, ClientRequest request, AttemptFailure failure) {
+        long now = System.nanoTime();
+        exchange.isolatedFailures += exchange.attempts > 1 && respondedAt - exchange.failedAt > 0 ? 1 : 0;
+        exchange.failedAt = now;
+        if (failure.kind == AttemptFailure.Kind.ABORTED || failure.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
+            return;
+        }
+        // Only a request that may have been applied has to find a newer server.
+        if (failure.kind == AttemptFailure.Kind.UNSUPPORTED && !exchange.maybeApplied) {
+            return;
+        }
+        Server server = servers.get(index);
+        lastError = server + ": " + failure.reason();
+        server.connections.failOver();
+        if (current == index) {
+            current = (index + 1) % servers.size();
+        }
+        if (request instanceof ClientRequest.GetStats) {
+            server.interruptWaits();
+        }
+        if (!exchange.maybeApplied && servers.stream().allMatch(each -> each.redirects)) {
+            throw new NoLeaderException("not applied: " + lastError);
+        }
+        if (exchange.attempts > addressCount() && now - exchange.startedAt > OUTAGE_WARNING_NANOS) {
+            outageWarnings.add("no server is responding, still retrying; the last error was " + lastError, now);
+        }
+    }
+
+    /**
+     * Sends a request that changes no queue, retrying until a server gives a definitive response.
+     *
+     * @param wanted checked before each attempt
+     * @throws ClosedException if the response is no longer wanted
+     * @throws UnsupportedOperationException if the server runs a release without this kind of request
+     */
+    ServerReply send(Exchange exchange, ClientRequest request, BooleanSupplier wanted) {
+        while (!closed && !exchange.isAborted() && wanted.getAsBoolean()) {
+            try {
+                return attempt(exchange, request);
+            } catch (AttemptFailure e) {
+                if (e.kind == AttemptFailure.Kind.UNSUPPORTED) {
+                    throw new UnsupportedOperationException(e.reason(), e);
+                }
+                exchange.backOff(backoffNanos(exchange.attempts));
+            }
+        }
+        throw new ClosedException("the response is no longer needed");
+    }
+
+    /** Runs {@link #send} on another thread, which completes the future. */
+    CompletableFuture<ServerReply> sendAsync(Exchange exchange, ClientRequest request, BooleanSupplier wanted) {
+        var response = new CompletableFuture<ServerReply>();
+        try {
+            threads.execute(() -> {
+                try {
+                    response.complete(send(exchange, request, wanted));
+                } catch (RuntimeException | Error e) {
+                    response.completeExceptionally(e);
+                }
+            });
+        } catch (ClosedException | OverloadedException e) {
+            response.completeExceptionally(e);
+        }
+        return response;
+    }
+
+    /** Returns the delay after this many consecutive failures: none until all addresses have been tried. */
+    long backoffNanos(int failures) {
+        long requested = servers.get(current).nanosUntilRetry();
+        int addresses = addressCount();
+        if (closed || failures % addresses != 0) {
+            return closed ? 0 : Math.max(0, requested);
+        }
+        long millis = INITIAL_BACKOFF_MILLIS << Math.min(Math.max(0, failures / addresses - 1), 6);
+        return Math.max(requested, TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_BACKOFF_MILLIS)));
+    }
+
+    private int addressCount() {
+        return servers.stream()
+                .mapToInt(each -> each.connections.addressCount())
+                .sum();
+    }
+
+    /**
+     * Moves to the leader, which responds faster. The candidates are tested in the background, because the client may
+     * not be able to reach them, and may know the leader by another name than the cluster does.
+     */
+    private void followLeader(int index, ServerInfo said) {
+        String leader = said.leaderAddress();
+        boolean known = !leader.isEmpty() || !said.leaderId().isEmpty();
+        if (servers.size() == 1 || !known || isLeader(index, said) || !isSearchDue(said.leaderId() + " " + leader)) {
+            return;
+        }
+        boolean listed = IntStream.range(0, servers.size()).anyMatch(i -> hasAddress(i, leader));
+        for (int i = 0; i < servers.size(); i++) {
+            int candidate = i;
+            if (i != index && (!listed || hasAddress(i, leader))) {
+                try {
+                    threads.execute(() -> useIfLeader(candidate));
+                } catch (ClosedException | OverloadedException e) {
+                    LOG.debug("the search for the leader was skipped", e);
+                }
+            }
+        }
+    }
+
+    private synchronized boolean isSearchDue(String leader) {
+        long now = System.nanoTime();
+        if (leader.equals(searchedLeader) && now - searchedAt < LEADER_SEARCH_INTERVAL_NANOS) {
+            return false;
+        }
+        searchedLeader = leader;
+        searchedAt = now;
+        return true;
+    }
+
+    private void useIfLeader(int candidate) {
+        try {
+            ServerReply reply = attempt(candidate, new Exchange(null), new ClientRequest.GetStats(List.of()));
+            if (isLeader(candidate, reply.response().server())) {
+                current = candidate;
+            }
+        } catch (AttemptFailure | RuntimeException e) {
+            LOG.debug("{} is not usable as the leader", servers.get(candidate), e);
+        }
+    }
+
+    private boolean isLeader(int index, ServerInfo said) {
+        return said.isLeader() || hasAddress(index, said.leaderAddress());
+    }
+
+    private boolean hasAddress(int index, String address) {
+        return servers.get(index).toString().equals(address);
+    }
+
+    /** The index of the server that new requests go to. */
+    int current() {
+        return current;
+    }
+
+    /** Whether that server supports only protocol version 1. */
+    boolean isLegacy() {
+        return servers.get(current).isLegacy();
+    }
+
+    /** Returns why the last request got no response, or an empty string if it got one. */
+    String lastError() {
+        return lastError;
+    }
+
+    /** Returns the {@link System#nanoTime()} of the last response. */
+    long respondedAt() {
+        return respondedAt;
+    }
+
+    /** Returns what the last response said about the cluster. */
+    ServerInfo info() {
+        return info;
+    }
+
+    @Override
+    public String toString() {
+        return String.join(", ", servers.stream().map(Server::toString).toList());
+    }
+
+    /** Stops retrying, and aborts the requests in flight. */
+    @Override
+    public void close() {
+        closed = true;
+        servers.forEach(Server::close);
+    }
+}

@@ -1,0 +1,30 @@
+/**
+ * The backend of the Java client. A client reuses all of {@code io.raftqueue.internal.node} on {@code RemoteReplica},
+ * which sends requests to servers. Read in this order:
+ *
+ * <ul>
+ *   <li>Commands: {@code CallOrder} assigns each {@code CommandCall} to a {@code Lane}, which batches calls into
+ *       {@code LaneRequest}s and numbers them with its {@code LaneSession}. {@code RequestSender} has the lock and the
+ *       threads, and retries.
+ *   <li>Waiting: {@code WaitingLeases} leases inside a long poll, and {@code QueueWatcher} waits for many queues at once.
+ *   <li>Reads: {@code ReadBarrierBatcher}, {@code QueueStatsCache} and {@code BodyCache}.
+ *   <li>Transport: {@code Servers} fails over between each {@code Server}, and follows the leader.
+ *       {@code ClusterBinding} and {@code ClusterEpochs} keep clusters apart.
+ * </ul>
+ *
+ * <p>Each request in flight has a thread, which receives the response and completes the callers. The only user code that
+ * runs on these threads is the token supplier.
+ *
+ * <p>Invariants, and the tests that check them:
+ *
+ * <ul>
+ *   <li>A command is applied once, no matter how often and through which servers it is sent, and "not applied" is true:
+ *       {@code ClientFaultToleranceTest}, {@code ClientHistoryTest}.
+ *   <li>Dependent calls stay in order, and independent ones do not wait for each other: {@code ClientLanesTest}.
+ *   <li>A client behaves like a member: {@code LeasesTest}, {@code WorkerTest}, {@code ClientWaitingTest}.
+ * </ul>
+ */
+@NullMarked
+package io.raftqueue.internal.remote.client;
+
+import org.jspecify.annotations.NullMarked;

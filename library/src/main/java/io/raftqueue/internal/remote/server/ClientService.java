@@ -1,0 +1,238 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.NodeOptions;
+import io.raftqueue.NotAllowedException;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientPermissions;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.remote.ProtocolResponse.Body;
+import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.replica.ClusterMember;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.text.Causes;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the requests of remote clients on a node. Thread-safe and non-blocking. */
+public final class ClientService {
+    /** After this time the client is told that this node has no result, and fails over. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A listing includes bodies until they exceed this size. The client requests the others individually. */
+    private static final int MAX_BROWSE_BYTES = 1 << 20;
+
+    private static final int MAX_BROWSE_MESSAGES = 4_096;
+
+    private final QueueBackend backend;
+    private final ClusterMember member;
+    private final Executor readers;
+    private final Responses responses;
+    private final ClientWrites writes;
+    private final LongPolls longPolls;
+
+    /**
+     * Creates the service of one node.
+     *
+     * @param options the node's options, for the message and batch size limits
+     * @param readers threads that may block on the disk
+     */
+    public ClientService(
+            QueueBackend backend,
+            ClusterMember member,
+            NodeOptions options,
+            ScheduledExecutorService timer,
+            Executor readers) {
+        this.backend = backend;
+        this.member = member;
+        this.readers = readers;
+        this.responses = new Responses(backend, member, readers);
+        var waiting = new WaitingClients(backend, timer);
+        this.writes = new ClientWrites(backend, options, responses, waiting, timer);
+        this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
+    }
+
+    /** Starts rejecting forged put-backs. Call it before serving clients whose roles are restricted. */
+    public void verifyPutBacks() {
+        writes.putBacks.enable();
+    }
+
+    /** Returns the deadline for a call to the backend that starts now. */
+    static long deadline() {
+        return System.nanoTime() + TIMEOUT_NANOS;
+    }
+
+    /**
+     * Handles a request. Rejections are reported in the response.
+     *
+     * @param endWait complete it to end a long poll. The result is then cancelled, unless a lease is being applied
+     */
+    public CompletableFuture<byte[]> respond(
+            ClientRequest.Envelope envelope, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+        CompletableFuture<ProtocolResponse> response;
+        try {
+            ClientFailure foreign = checkCluster(envelope.cluster());
+            response = foreign == null
+                    ? handle(envelope.request(), permissions, endWait)
+                    : CompletableFuture.completedFuture(responses.rejected(foreign));
+        } catch (RuntimeException refused) {
+            response = CompletableFuture.completedFuture(responses.rejected(ClientFailure.of(refused)));
+        }
+        return response.handle((built, failure) ->
+                (failure == null ? built : failed(envelope.request(), failure)).encode(envelope.version()));
+    }
+
+    /** The failure of a write is not turned into a rejection unless it is known that nothing was submitted. */
+    private ProtocolResponse failed(ClientRequest request, Throwable failure) {
+        Throwable cause = Causes.unwrap(failure);
+        if (cause instanceof CancellationException || (request.isWrite() && !(cause instanceof RaftQueueException))) {
+            throw new CompletionException(cause);
+        }
+        return responses.rejected(ClientFailure.of(cause));
+    }
+
+    private @Nullable ClientFailure checkCluster(@Nullable UUID expected) {
+        UUID own = member.clusterId();
+        if (expected == null || expected.equals(own)) {
+            return null;
+        }
+        // A node that restarted with an empty disk may still be taken back by the client's cluster.
+        return own == null || !member.status().ready()
+                ? new ClientFailure(
+                        ClientFailure.Kind.UNAVAILABLE,
+                        "not applied: this node is not in the client's cluster " + ServerInfo.shortId(expected) + ": "
+                                + backend.describeState())
+                : new ClientFailure(
+                        ClientFailure.Kind.WRONG_CLUSTER,
+                        "not applied: this node is in cluster " + ServerInfo.shortId(own)
+                                + ", but the client has been using cluster " + ServerInfo.shortId(expected)
+                                + "; correct the client's addresses, or restart it to use the other cluster");
+    }
+
+    private CompletableFuture<ProtocolResponse> handle(
+            ClientRequest request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
+        if (request instanceof ClientRequest.Apply apply) {
+            return writes.apply(apply, permissions);
+        } else if (request instanceof ClientRequest.AwaitLease lease) {
+            return longPolls.awaitLease(lease, permissions, endWait);
+        } else if (request instanceof ClientRequest.Await await) {
+            return longPolls.await(await, permissions, endWait);
+        } else if (request instanceof ClientRequest.Fence fence) {
+            return writes.fence(fence, permissions);
+        } else if (request instanceof ClientRequest.GetStats statsRequest) {
+            return getStats(statsRequest.queues(), permissions);
+        } else if (request instanceof ClientRequest.Browse browse) {
+            return browse(browse, permissions);
+        } else if (request instanceof ClientRequest.Read read) {
+            return read(read, permissions);
+        }
+        return getAllStats(permissions);
+    }
+
+    /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
+    public long estimateBytes(ClientRequest request) {
+        if (!(request instanceof ClientRequest.Apply apply)) {
+            return request instanceof ClientRequest.Browse ? MAX_BROWSE_BYTES : 0;
+        }
+        long all = 0;
+        for (Command command : apply.batch().commands()) {
+            all += CommandChecks.estimateBytes(command, backend::queueStats);
+        }
+        return all;
+    }
+
+    private CompletableFuture<ProtocolResponse> getStats(List<String> requested, ClientPermissions permissions) {
+        List<String> queues = new ArrayList<>(requested.size());
+        Map<Integer, ClientFailure> refused = new HashMap<>();
+        for (int i = 0; i < requested.size(); i++) {
+            String queue = requested.get(i);
+            try {
+                CommandChecks.checkStatsAccess(permissions, queue);
+                queues.add(queue);
+            } catch (NotAllowedException rejection) {
+                // Fails only this queue, because the others belong to other callers.
+                refused.put(i + 1, ClientFailure.of(rejection));
+            }
+        }
+        boolean receives = queues.stream().anyMatch(queue -> permissions.allows(ClientRole.RECEIVE, queue));
+        return backend.readBarrier(deadline())
+                .thenApply(upToDate -> responses.statsAndStatus(queues, refused, receives));
+    }
+
+    private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
+        return backend.readBarrier(deadline())
+                .thenCompose(upToDate -> getStats(
+                        backend.allQueueStats().stream()
+                                .map(ReplicatedQueueStats::name)
+                                .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
+                                .toList(),
+                        permissions));
+    }
+
+    private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {
+        CommandChecks.check(permissions, ClientRole.BROWSE, request.queue());
+        int limit = Math.min(request.limit(), MAX_BROWSE_MESSAGES);
+        return backend.messages(request.queue(), request.states(), request.from(), limit)
+                .thenApplyAsync(
+                        found -> {
+                            List<Body> bodies = new ArrayList<>();
+                            long size = 0;
+                            for (StoredMessage message : found.messages()) {
+                                if (size > MAX_BROWSE_BYTES) {
+                                    break;
+                                }
+                                int before = bodies.size();
+                                responses.read(message.bodyQueue(), message.body(), true, bodies);
+                                if (message.errorQueue() != 0) {
+                                    responses.read(message.errorQueue(), message.errorBody(), true, bodies);
+                                }
+                                for (Body body : bodies.subList(before, bodies.size())) {
+                                    size += body.bytes().length;
+                                }
+                            }
+                            return responses.browsed(List.of(request.queue()), bodies, found);
+                        },
+                        readers);
+    }
+
+    /**
+     * Verifies that the body belongs to the queue, because its location alone could refer to a message in any queue.
+     */
+    private CompletableFuture<ProtocolResponse> read(ClientRequest.Read request, ClientPermissions permissions) {
+        CommandChecks.check(permissions, ClientRole.BROWSE, request.queue());
+        return backend.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
+                .thenApplyAsync(
+                        found -> {
+                            List<Body> bodies = new ArrayList<>();
+                            for (StoredMessage message : found.messages()) {
+                                boolean itself =
+                                        message.bodyQueue() == request.bodyQueue() && message.body() == request.body();
+                                boolean error = message.errorQueue() == request.bodyQueue()
+                                        && message.errorBody() == request.body();
+                                if (message.id() == request.id() && (itself || error)) {
+                                    responses.read(request.bodyQueue(), request.body(), true, bodies);
+                                }
+                            }
+                            return responses.browsed(List.of(), bodies, null);
+                        },
+                        readers);
+    }
+}

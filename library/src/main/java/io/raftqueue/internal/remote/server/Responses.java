@@ -1,0 +1,217 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.Role;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.remote.ProtocolResponse.Body;
+import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.replica.ClusterMember;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.text.Causes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a node's responses to clients. Thread-safe. */
+final class Responses {
+    /** Building the node's status is too slow to do for every response. */
+    private static final long MAX_INFO_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private record CachedInfo(ServerInfo info, long readAt) {}
+
+    private final QueueBackend backend;
+    private final ClusterMember member;
+    private final Executor readers;
+    private volatile @Nullable CachedInfo cachedInfo;
+
+    /** @param readers threads that may block on the disk */
+    Responses(QueueBackend backend, ClusterMember member, Executor readers) {
+        this.backend = backend;
+        this.member = member;
+        this.readers = readers;
+    }
+
+    private ServerInfo serverInfo() {
+        CachedInfo cached = cachedInfo;
+        UUID cluster = member.clusterId();
+        long now = System.nanoTime();
+        if (cached == null
+                || now - cached.readAt > MAX_INFO_AGE_NANOS
+                || cached.info.leaderId().isEmpty()
+                || !Objects.equals(cluster, cached.info.cluster())) {
+            NodeStatus status = member.status();
+            cached = new CachedInfo(
+                    new ServerInfo(
+                            cluster,
+                            Objects.requireNonNullElse(status.leaderId(), ""),
+                            Objects.requireNonNullElse(status.leaderHttpAddress(), ""),
+                            status.role() == Role.LEADER),
+                    now);
+            cachedInfo = cached;
+        }
+        return cached.info;
+    }
+
+    /** Returns the response to a request that was not executed. */
+    ProtocolResponse rejected(ClientFailure failure) {
+        return stats(List.of(), Map.of(0, failure));
+    }
+
+    ProtocolResponse stats(Collection<String> queues, Map<Integer, ClientFailure> failures) {
+        return build(0, 0, "", queues, List.of(), failures, List.of(), null);
+    }
+
+    /** Like {@link #stats}, with the node's status line and, for a client that may lease, the receipt secret. */
+    ProtocolResponse statsAndStatus(Collection<String> queues, Map<Integer, ClientFailure> failures, boolean receives) {
+        String status = member.status().toString();
+        return build(receives ? backend.secret() : 0, 0, status, queues, List.of(), failures, List.of(), null);
+    }
+
+    ProtocolResponse browsed(Collection<String> queues, List<Body> bodies, QueueBackend.@Nullable Messages messages) {
+        return build(0, 0, "", queues, List.of(), Map.of(), bodies, messages);
+    }
+
+    /**
+     * Completes when all commands have, with their results and the messages that they fetched.
+     *
+     * @param queues the queue of each command
+     * @param waitedMillis see {@link ProtocolResponse#waitedMillis}
+     */
+    CompletableFuture<ProtocolResponse> applied(
+            List<String> queues, List<CompletableFuture<Result>> commands, long waitedMillis) {
+        var outcomes = new Outcomes(commands.size());
+        for (int i = 0; i < commands.size(); i++) {
+            int position = i;
+            var unused =
+                    commands.get(i).whenComplete((result, failure) -> outcomes.complete(position, result, failure));
+        }
+        return outcomes.all.thenCompose(done -> {
+            List<Body> cached = bodies(outcomes, false);
+            return cached != null
+                    ? CompletableFuture.completedFuture(applied(queues, outcomes, cached, waitedMillis))
+                    : CompletableFuture.supplyAsync(
+                            () -> applied(
+                                    queues, outcomes, Objects.requireNonNull(bodies(outcomes, true)), waitedMillis),
+                            readers);
+        });
+    }
+
+    /** The outcomes of a request's commands, which complete in any order. */
+    private static final class Outcomes {
+        private final @Nullable Result[] results;
+        private final @Nullable Throwable[] failures;
+        private final AtomicInteger remaining;
+        private final CompletableFuture<Void> all = new CompletableFuture<>();
+
+        Outcomes(int commands) {
+            results = new Result[commands];
+            failures = new Throwable[commands];
+            remaining = new AtomicInteger(commands);
+        }
+
+        void complete(int position, @Nullable Result result, @Nullable Throwable failure) {
+            results[position] = result;
+            failures[position] = failure;
+            if (remaining.decrementAndGet() == 0) {
+                all.complete(null);
+            }
+        }
+    }
+
+    private ProtocolResponse applied(List<String> queues, Outcomes outcomes, List<Body> bodies, long waitedMillis) {
+        Set<String> changed = new LinkedHashSet<>();
+        List<@Nullable Result> results = new ArrayList<>(queues.size());
+        Map<Integer, ClientFailure> failures = new HashMap<>();
+        boolean receives = false;
+        for (int i = 0; i < queues.size(); i++) {
+            Throwable failure = outcomes.failures[i];
+            results.add(outcomes.results[i]);
+            if (failure != null) {
+                failures.put(i, ClientFailure.of(Causes.unwrap(failure)));
+            } else {
+                changed.add(queues.get(i));
+                receives |= outcomes.results[i] instanceof Result.Leased;
+            }
+        }
+        return build(receives ? backend.secret() : 0, waitedMillis, "", changed, results, failures, bodies, null);
+    }
+
+    private ProtocolResponse build(
+            long secret,
+            long waitedMillis,
+            String statusLine,
+            Collection<String> queues,
+            List<@Nullable Result> results,
+            Map<Integer, ClientFailure> failures,
+            List<Body> bodies,
+            QueueBackend.@Nullable Messages messages) {
+        Map<String, @Nullable ReplicatedQueueStats> stats = new LinkedHashMap<>();
+        queues.forEach(queue -> stats.put(queue, backend.queueStats(queue)));
+        return new ProtocolResponse(
+                backend.formatLevel(),
+                secret,
+                serverInfo(),
+                waitedMillis,
+                statusLine,
+                stats,
+                results,
+                failures,
+                bodies,
+                messages);
+    }
+
+    /** Returns the fetched bodies, or null if {@code blocking} is false and one of them is not cached. */
+    private @Nullable List<Body> bodies(Outcomes outcomes, boolean blocking) {
+        List<Body> bodies = new ArrayList<>();
+        for (Result result : outcomes.results) {
+            boolean complete = true;
+            if (result instanceof Result.Taken taken) {
+                complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), blocking, bodies);
+            } else if (result instanceof Result.Leased leased) {
+                complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), blocking, bodies);
+            }
+            if (!complete) {
+                return null;
+            }
+        }
+        return bodies;
+    }
+
+    private boolean read(long queue, long first, int count, boolean blocking, List<Body> to) {
+        for (long body = first; body < first + count; body++) {
+            if (!read(queue, body, blocking, to) && !blocking) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Returns false if the body is unavailable. An unreadable body is omitted. */
+    boolean read(long queue, long body, boolean blocking, List<Body> to) {
+        try {
+            var found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
+            if (found != null) {
+                to.add(new Body(queue, body, MessageCodec.encode(found)));
+            }
+            return found != null;
+        } catch (RuntimeException gone) {
+            return false; // the client reports this when the body is accessed
+        }
+    }
+}

@@ -1,0 +1,11 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.internal.queue.Result;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A command that a node has submitted for a client.
+ *
+ * @param submittedAt a {@link System#nanoTime()} from before it was submitted
+ */
+record Submission(CompletableFuture<Result> result, long submittedAt) {}

@@ -1,0 +1,242 @@
+package io.raftqueue.internal.remote.server;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.remote.ClientRequest.AwaitLease;
+import io.raftqueue.internal.remote.ClientRequest.Watch;
+import io.raftqueue.internal.replica.QueueBackend;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Long-polling clients, in arrival order. Each message wakes only one client, to avoid a thundering herd: the woken
+ * client gets a {@link Turn}, and others are woken only for the messages that it will not fetch. Thread-safe and
+ * non-blocking.
+ */
+final class WaitingClients {
+    /** How long a client that was only signalled has to fetch. */
+    private static final long SIGNAL_TURN_MILLIS = 10;
+
+    /**
+     * Behind a proxy, a node cannot always tell that a waiting client has died, and a lease for it counts as a delivery.
+     * Up to this delivery limit that could dead-letter a message, so the client is only signalled.
+     */
+    private static final long LOW_DELIVERY_LIMIT = 3;
+
+    /** One waiting request. */
+    static final class Waiter {
+        private final List<Watch> queues;
+
+        /** The lease to apply for it, or null if it only wants a signal. */
+        final @Nullable AwaitLease lease;
+
+        /** Completes with its turn, unless {@link #leave} succeeds first. */
+        final CompletableFuture<Turn> woken = new CompletableFuture<>();
+
+        /** Accessed under the lock of {@link WaitingClients}. */
+        private boolean done;
+
+        Waiter(List<Watch> queues, @Nullable AwaitLease lease) {
+            this.queues = queues;
+            this.lease = lease;
+        }
+    }
+
+    /** A woken client's claim on messages of a queue. */
+    static final class Turn {
+        final Waiter waiter;
+        final String queue;
+
+        /** The lease to apply now, after which {@link #end} must be called; null if the client is only signalled. */
+        final @Nullable AwaitLease lease;
+
+        /** Set if the lease has already been submitted, behind a send. */
+        @Nullable
+        Submission submission;
+
+        private Turn(Waiter waiter, String queue, @Nullable AwaitLease lease) {
+            this.waiter = waiter;
+            this.queue = queue;
+            this.lease = lease;
+        }
+
+        private long messages() {
+            return lease == null ? 1 : lease.lease().max();
+        }
+    }
+
+    /** The clients of one queue. Accessed under the lock of {@link WaitingClients}. */
+    private static final class WaitQueue {
+        /** The value is {@link Watch#leases}. */
+        final Map<Waiter, Boolean> waiting = new LinkedHashMap<>();
+
+        final ArrayDeque<Turn> turns = new ArrayDeque<>(2);
+        long claimed;
+    }
+
+    private final QueueBackend backend;
+    private final ScheduledExecutorService timer;
+
+    /** Modified under the lock. Concurrent, so that queues without waiters never take the lock. */
+    private final Map<String, WaitQueue> waitQueues = new ConcurrentHashMap<>();
+
+    WaitingClients(QueueBackend backend, ScheduledExecutorService timer) {
+        this.backend = backend;
+        this.timer = timer;
+        backend.onArrival(this::wake);
+    }
+
+    /** Adds a waiter, unless it has already left. */
+    void enter(Waiter waiter) {
+        List<Turn> started = new ArrayList<>(1);
+        synchronized (this) {
+            for (int i = 0; i < waiter.queues.size() && !waiter.done; i++) {
+                Watch watch = waiter.queues.get(i);
+                WaitQueue waitQueue = waitQueues.computeIfAbsent(watch.queue(), name -> new WaitQueue());
+                waitQueue.waiting.put(waiter, watch.leases());
+                startTurns(watch.queue(), waitQueue, started);
+            }
+        }
+        announce(started);
+    }
+
+    /** Removes a waiter. Returns false if it already has its turn, or has left. */
+    synchronized boolean leave(Waiter waiter) {
+        if (waiter.done) {
+            return false;
+        }
+        waiter.done = true;
+        for (Watch watch : waiter.queues) {
+            WaitQueue waitQueue = waitQueues.get(watch.queue());
+            if (waitQueue != null) {
+                waitQueue.waiting.remove(waiter);
+                dropIfUnused(watch.queue(), waitQueue);
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Starts the turn of the first waiter before a send to this queue is applied, so that its lease can be in the same
+     * log entry. Returns null unless that waiter wants a lease. The caller completes {@link Waiter#woken}.
+     */
+    @Nullable
+    Turn startTurnBehindSend(String queue) {
+        if (!waitQueues.containsKey(queue)) {
+            return null;
+        }
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        if (stats == null
+                || !mayLease(stats)
+                || stats.settings().get(Setting.PAUSED) == 1
+                || stats.settings().get(Setting.DELAY) > 0) {
+            return null;
+        }
+        synchronized (this) {
+            WaitQueue waitQueue = waitQueues.get(queue);
+            if (waitQueue == null || waitQueue.waiting.isEmpty()) {
+                return null;
+            }
+            Waiter first = waitQueue.waiting.keySet().iterator().next();
+            return first.lease == null ? null : startTurn(new Turn(first, queue, first.lease), waitQueue);
+        }
+    }
+
+    private static boolean mayLease(ReplicatedQueueStats stats) {
+        long limit = stats.settings().get(Setting.MAX_DELIVERIES);
+        return limit == 0 || limit > LOW_DELIVERY_LIMIT;
+    }
+
+    /** Ends a turn, and wakes the next clients if messages remain. Idempotent. */
+    void end(Turn turn) {
+        List<Turn> started = new ArrayList<>(1);
+        synchronized (this) {
+            WaitQueue waitQueue = waitQueues.get(turn.queue);
+            if (waitQueue != null && waitQueue.turns.remove(turn)) {
+                waitQueue.claimed -= turn.messages();
+                startTurns(turn.queue, waitQueue, started);
+                dropIfUnused(turn.queue, waitQueue);
+            }
+        }
+        announce(started);
+    }
+
+    /** Called when a client's own take or lease has been applied. Ends the oldest turn of a signalled client. */
+    void onFetched(String queue) {
+        Turn oldest = waitQueues.containsKey(queue) ? oldestSignal(queue) : null;
+        if (oldest != null) {
+            end(oldest);
+        }
+    }
+
+    private synchronized @Nullable Turn oldestSignal(String queue) {
+        WaitQueue waitQueue = waitQueues.get(queue);
+        return waitQueue == null
+                ? null
+                : waitQueue.turns.stream()
+                        .filter(turn -> turn.lease == null)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private void wake(String queue) {
+        if (!waitQueues.containsKey(queue)) {
+            return;
+        }
+        List<Turn> started = new ArrayList<>(1);
+        synchronized (this) {
+            WaitQueue waitQueue = waitQueues.get(queue);
+            if (waitQueue != null) {
+                startTurns(queue, waitQueue, started);
+            }
+        }
+        announce(started);
+    }
+
+    @GuardedBy("this")
+    private void startTurns(String queue, WaitQueue waitQueue, List<Turn> started) {
+        ReplicatedQueueStats stats = waitQueue.waiting.isEmpty() ? null : backend.queueStats(queue);
+        while (stats != null && !waitQueue.waiting.isEmpty()) {
+            Map.Entry<Waiter, Boolean> first =
+                    waitQueue.waiting.entrySet().iterator().next();
+            if (stats.available(first.getValue()) <= waitQueue.claimed) {
+                return;
+            }
+            Waiter waiter = first.getKey();
+            started.add(startTurn(new Turn(waiter, queue, mayLease(stats) ? waiter.lease : null), waitQueue));
+        }
+    }
+
+    @GuardedBy("this")
+    private Turn startTurn(Turn turn, WaitQueue waitQueue) {
+        waitQueue.turns.add(turn);
+        waitQueue.claimed += turn.messages();
+        leave(turn.waiter);
+        return turn;
+    }
+
+    @GuardedBy("this")
+    private void dropIfUnused(String queue, WaitQueue waitQueue) {
+        if (waitQueue.waiting.isEmpty() && waitQueue.turns.isEmpty()) {
+            waitQueues.remove(queue);
+        }
+    }
+
+    private void announce(List<Turn> started) {
+        for (Turn turn : started) {
+            if (turn.lease == null) {
+                var unused = timer.schedule(() -> end(turn), SIGNAL_TURN_MILLIS, TimeUnit.MILLISECONDS);
+            }
+            turn.waiter.woken.complete(turn);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+/**
+ * A node's side of the client protocol. The entry point is {@code ClientService}, which checks the cluster id and serves
+ * reads.
+ *
+ * <ul>
+ *   <li>{@code ClientWrites} tags commands with the client's numbers, so that the state machine applies them only once.
+ *       {@code RequestSequencer} restores the order of pipelined requests, and {@code PutBackVerifier} rejects forged
+ *       put-backs.
+ *   <li>{@code LongPolls} holds waiting requests, and {@code WaitingClients} wakes at most one per message.
+ *   <li>{@code Responses} builds the responses.
+ * </ul>
+ *
+ * <p>Nothing here blocks. Bodies that are not cached are read on the node's reader threads.
+ */
+@NullMarked
+package io.raftqueue.internal.remote.server;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,48 @@
+package io.raftqueue.internal.remote.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Arrival listeners may fail, for example with an OutOfMemoryError. */
+@Timeout(60)
+class RemoteReplicaTest {
+    private final SingleNodeFixture lone = new SingleNodeFixture();
+    private final HttpAdapter http =
+            HttpAdapter.builder(lone.node).address("localhost:0").start();
+    private final RemoteReplica remote = new RemoteReplica(
+            "client",
+            Duration.ofSeconds(10),
+            ServerAddresses.parse(List.of(http.address())).all(),
+            null,
+            () -> null);
+
+    @AfterEach
+    void close() {
+        remote.close();
+        http.close();
+        lone.close();
+    }
+
+    @Test
+    void callCompletesEvenIfAListenerThrows() {
+        lone.queue().sendAll(List.of("a", "b"));
+        remote.onArrival(queue -> {
+            throw new OutOfMemoryError("of a test");
+        });
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+
+        assertThat(remote.submit(new Command.Take("orders", 1, 0), deadline).join())
+                .isInstanceOf(Result.Taken.class);
+    }
+}
