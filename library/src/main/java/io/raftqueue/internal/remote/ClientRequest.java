@@ -246,7 +246,7 @@ public sealed interface ClientRequest {
     /** Writes the kind, then the fields in order: queues as strings, and states as a bit set. */
     void write(WireWriter out, int version);
 
-    /** @param cluster see {@link Envelope#cluster}; version 1 omits it */
+    /** Encodes this request for a {@linkplain Envelope#cluster cluster}, which version 1 cannot name. */
     default byte[] encode(int version, @Nullable UUID cluster) {
         WireWriter out = new WireWriter(32);
         out.putByte(version);

@@ -77,7 +77,10 @@ final class ClusterBinding {
             return;
         }
         named.put(server, other);
-        if (served.stream().mapToObj(named::get).allMatch(other::equals)) {
+        BitSet unconfirmed = (BitSet) served.clone();
+        named.forEach(
+                (address, cluster) -> unconfirmed.set(address, unconfirmed.get(address) && !cluster.equals(other)));
+        if (unconfirmed.isEmpty()) {
             LOG.warn(
                     "the servers that were cluster {} are now cluster {}, which was probably restored or recreated;"
                             + " continuing with it. Messages that were received from the old cluster can no longer be"

@@ -150,8 +150,9 @@ final class QueueWatcher {
         synchronized (this) {
             polls.remove(poll);
             watched.removeAll(ended);
-            // Each queue moves to the end in turn, or a busy one could starve those behind it.
-            poll.queues.stream().filter(watch -> !ended.contains(watch.queue())).forEach(pending::add);
+            pending.addAll(poll.queues.stream()
+                    .filter(watch -> !ended.contains(watch.queue()))
+                    .toList());
         }
         try {
             if (reply != null) {

@@ -30,7 +30,14 @@ final class RequestSequencer {
         }
     }
 
-    private record Held(Apply request, CompletableFuture<Boolean> inOrder) {}
+    private static final class Held {
+        final Apply request;
+        final CompletableFuture<Boolean> inOrder = new CompletableFuture<>();
+
+        Held(Apply request) {
+            this.request = request;
+        }
+    }
 
     private final ScheduledExecutorService timer;
 
@@ -46,7 +53,7 @@ final class RequestSequencer {
 
     /** Completes with true when the request may be submitted, or with false if its predecessor did not arrive. */
     CompletableFuture<Boolean> awaitPredecessor(Apply request) {
-        var waiting = new Held(request, new CompletableFuture<>());
+        var waiting = new Held(request);
         if (request.after() == 0 || !hold(waiting)) {
             return CompletableFuture.completedFuture(true);
         }
@@ -66,7 +73,7 @@ final class RequestSequencer {
     private void timeOut(Held waiting) {
         synchronized (this) {
             held.computeIfPresent(waiting.request.session(), (session, all) -> {
-                all.removeIf(each -> each.inOrder.equals(waiting.inOrder));
+                all.remove(waiting);
                 return all.isEmpty() ? null : all;
             });
         }
