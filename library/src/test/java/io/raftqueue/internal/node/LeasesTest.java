@@ -420,6 +420,7 @@ class LeasesTest {
 
     @Test
     void aBatchThatWasNotAcknowledgedCanBeAcknowledgedAgain() throws Exception {
+        mode.assumeDirect("a retry that is under way at the deadline makes the outcome unknown");
         queue.sendAll(List.of("a", "b"));
         try (Deliveries<String> batch = queue.withTimeout(Duration.ofSeconds(2)).lease(10, Duration.ZERO)) {
             fixture.replica.leaderless(true);

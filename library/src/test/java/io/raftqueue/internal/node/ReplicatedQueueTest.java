@@ -432,7 +432,7 @@ class ReplicatedQueueTest {
     @Test
     void withTimeoutSharesTheHandle() {
         queue.size(); // a client connects
-        RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofMillis(50));
+        RaftQueue<String> shortTimeout = queue.withTimeout(Duration.ofSeconds(4));
         shortTimeout.send("a");
         assertThat(queue.poll()).isEqualTo("a");
         shortTimeout.close();

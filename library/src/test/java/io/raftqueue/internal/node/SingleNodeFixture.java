@@ -37,6 +37,11 @@ public final class SingleNodeFixture implements AutoCloseable {
         void assumeMember(String reason) {
             Assumptions.assumeTrue(this == MEMBER, reason);
         }
+
+        /** Skips the rest of the test behind a proxy. */
+        void assumeDirect(String reason) {
+            Assumptions.assumeTrue(this == MEMBER || this == CLIENT, reason);
+        }
     }
 
     public final ReplicatedNode node;
