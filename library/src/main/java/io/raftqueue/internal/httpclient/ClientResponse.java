@@ -44,6 +44,11 @@ public final class ClientResponse extends InputStream {
         return head.status();
     }
 
+    /** Returns the client's port of the connection. */
+    public int localPort() {
+        return connection.localPort();
+    }
+
     /** Returns the value of a header, or null. Repeated values are joined with commas. */
     public @Nullable String header(String name) {
         return head.headers().get(name.toLowerCase(Locale.ROOT));

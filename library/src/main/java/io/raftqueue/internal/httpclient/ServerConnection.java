@@ -165,6 +165,10 @@ final class ServerConnection {
         return ResponseHead.read(in);
     }
 
+    int localPort() {
+        return channel.socket().getLocalPort();
+    }
+
     InputStream input() {
         return in;
     }

@@ -28,6 +28,9 @@ public sealed interface ClientRequest {
     /** The latest protocol version. A server supports every earlier version, and responds in that of the request. */
     int VERSION = 2;
 
+    /** The response header with the port that the request came from. A client detects a proxy by it. From version 2. */
+    String PEER_PORT_HEADER = "Raftqueue-Peer-Port";
+
     /** The maximum number of queues in a request for stats, or in a wait. */
     int MAX_QUEUES = 1_000;
 

@@ -123,6 +123,39 @@ class ClientBehindBalancerTest {
         assertThat(stored()).containsExactly("a", "b");
     }
 
+    /** The proxy repeats the request, and by then the node has lost its leader. */
+    @Test
+    void rejectionOfARepeatedRequestIsNotReportedAsNotApplied() {
+        balancer.rule = (connection, request) -> {
+            byte[] unused = forward(connection, request);
+            fixture.replica.leaderless(true);
+            return forward(connection, request);
+        };
+        RaftQueue<String> impatient = queue.withTimeout(Duration.ofSeconds(2));
+
+        assertThatThrownBy(() -> impatient.send("a")).isInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(() -> impatient.send("never sent")).isInstanceOf(NoLeaderException.class);
+        balancer.rule = this::forward;
+        fixture.replica.leaderless(false);
+        queue.send("b");
+        assertThat(stored()).containsExactly("a", "b");
+    }
+
+    @Test
+    void rejectionOnADirectConnectionIsNotApplied() {
+        try (RaftQueueClient direct =
+                RaftQueueClient.builder().to(http.address()).open()) {
+            RaftQueue<String> orders = direct.queue("orders", PayloadCodec.string());
+            orders.send("a");
+            fixture.replica.leaderless(true);
+
+            CompletableFuture<Long> refused =
+                    orders.withTimeout(Duration.ofSeconds(2)).sendAsync("b");
+
+            assertThatThrownBy(refused::join).hasCauseInstanceOf(NoLeaderException.class);
+        }
+    }
+
     /**
      * After two calls are falsely rejected, the second caller times out. A new call arrives when the first is rejected
      * again.

@@ -52,6 +52,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         // Reserve before anything is applied: afterwards the request can no longer be rejected.
         call.responseMemory().expect(COPIES * service.estimateBytes(request));
         List<String> adminActions = CommandChecks.adminCommands(request);
+        String peerPort = envelope.version() == ClientRequest.VERSION_1 ? null : Integer.toString(call.peerPort());
         var endWait = new CompletableFuture<Void>();
         CompletableFuture<byte[]> response =
                 service.respond(envelope, (role, queue) -> call.principal().may(role, queue), endWait);
@@ -68,7 +69,8 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
                 throw new CompletionException(failure);
             }
             adminActions.forEach(action -> accessControl.auditAction(call, action));
-            return Response.of(200, BYTES, bytes);
+            Response ok = Response.of(200, BYTES, bytes);
+            return peerPort == null ? ok : ok.with(ClientRequest.PEER_PORT_HEADER, peerPort);
         });
     }
 

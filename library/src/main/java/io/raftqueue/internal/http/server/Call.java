@@ -215,6 +215,12 @@ public final class Call implements AuthContext {
         revokeAction = action;
     }
 
+    /** Returns the port that the connection comes from, or 0 if it is unknown. */
+    public int peerPort() {
+        var source = exchange.getSourceAddress();
+        return source == null ? 0 : source.getPort();
+    }
+
     /** Marks this request as a long poll. Throws if there are too many, so that other requests still get through. */
     public void markLongPoll() {
         if (!inFlight.enterWaiting()) {

@@ -9,6 +9,8 @@ final class AttemptFailure extends Exception {
     enum Kind {
         /** The server or the network failed, so the client fails over. */
         SERVER,
+        /** A node or proxy responded that it cannot execute the request now, so the client fails over. */
+        REJECTED,
         /** The server is in another cluster. */
         WRONG_CLUSTER,
         /** A proxy responded with a redirect. */

@@ -33,6 +33,9 @@ final class Server implements AutoCloseable {
     /** The duration of larger exchanges says little about the round-trip time. */
     private static final int MAX_SAMPLE_BYTES = 16 << 10;
 
+    /** A maintenance page may ask for an hour, but workers should resume when it is gone. */
+    private static final long MAX_RETRY_AFTER_MILLIS = 10_000;
+
     private static final int OK = 200;
     private static final int BAD_REQUEST = 400;
     private static final int UNAUTHORIZED = 401;
@@ -60,6 +63,9 @@ final class Server implements AutoCloseable {
 
     /** Whether its latest response was a redirect. */
     volatile boolean redirects;
+
+    /** Whether a proxy has been seen between the client and this server. */
+    volatile boolean proxied;
 
     Server(ConnectionPool connections, Supplier<@Nullable String> token, RoundTrips roundTrips) {
         this.connections = connections;
@@ -137,6 +143,8 @@ final class Server implements AutoCloseable {
         try (ClientResponse response = connections.send(http, timeoutMillis, request.waitMillis())) {
             byte[] body = response.readAllBytes();
             if (response.status() == OK) {
+                String peerPort = response.header(ClientRequest.PEER_PORT_HEADER);
+                proxied |= peerPort != null && !peerPort.equals(Integer.toString(response.localPort()));
                 if (!longPoll && http.body().length + body.length <= MAX_SAMPLE_BYTES) {
                     roundTrips.add(System.nanoTime() - start);
                 }
@@ -202,7 +210,7 @@ final class Server implements AutoCloseable {
         String type = problem(reply, "type", "");
         // A node's own 503 concerns only that node, and a load balancer has others behind the same address.
         if (status == TOO_MANY_REQUESTS || type.isEmpty()) {
-            long millis = Math.max(0, ErrorResponses.retryAfterMillis(reply.retryAfter));
+            long millis = Math.min(MAX_RETRY_AFTER_MILLIS, ErrorResponses.retryAfterMillis(reply.retryAfter));
             retryAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         }
         ClientFailure.Kind kind = switch (status) {
@@ -215,7 +223,7 @@ final class Server implements AutoCloseable {
             return rejectedOnRetry("HTTP " + status + ": " + detail);
         } else if (kind == ClientFailure.Kind.UNAVAILABLE || maybeApplied) {
             throw new AttemptFailure(
-                    AttemptFailure.Kind.SERVER,
+                    AttemptFailure.Kind.REJECTED,
                     "HTTP " + status + ": " + detail,
                     ErrorResponses.isOutcomeUnknown(status, type));
         }

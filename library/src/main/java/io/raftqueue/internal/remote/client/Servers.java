@@ -105,13 +105,24 @@ final class Servers implements AutoCloseable {
             followLeader(index, reply.response().server());
             return reply;
         } catch (AttemptFailure e) {
-            exchange.maybeApplied |= request.isWrite() && e.outcomeUnknown;
+            exchange.maybeApplied |= (request.isWrite() && e.outcomeUnknown) || mayHaveBeenRepeated(request, e);
             onFailure(index, exchange, request, e);
             throw e;
         } catch (NotAllowedException e) {
             lastError = String.valueOf(e.getMessage());
             throw e;
         }
+    }
+
+    /**
+     * A proxy may have sent the request twice, and the rejection of one copy says nothing about the other. The request is
+     * then retried until it has a result. If its callers time out first, the lane sends nothing but a fence until the
+     * cluster is back, so later calls are certainly not applied.
+     */
+    private boolean mayHaveBeenRepeated(ClientRequest request, AttemptFailure failure) {
+        return failure.kind == AttemptFailure.Kind.REJECTED
+                && request instanceof ClientRequest.Apply
+                && servers.stream().anyMatch(server -> server.proxied);
     }
 
     private ServerReply attempt(int index, Exchange exchange, ClientRequest request) throws AttemptFailure {
@@ -144,7 +155,7 @@ final class Servers implements AutoCloseable {
         AttemptFailure.Kind kind = switch (retryable.kind()) {
             case WRONG_CLUSTER -> AttemptFailure.Kind.WRONG_CLUSTER;
             case OUT_OF_ORDER -> AttemptFailure.Kind.OUT_OF_ORDER;
-            default -> AttemptFailure.Kind.SERVER;
+            default -> AttemptFailure.Kind.REJECTED;
         };
         UUID cluster = response.server().cluster();
         if (kind == AttemptFailure.Kind.WRONG_CLUSTER && cluster != null) {
