@@ -61,7 +61,7 @@ public final class Metric {
                     QueueStats::inFlight),
             queue(
                     "oldest_age_millis",
-                    "Age of the next message in milliseconds, by this machine's clock: if it grows, no "
+                    "Age of the first ready message in milliseconds, by this machine's clock: if it grows, no "
                             + "consumer is receiving",
                     QueueStats::oldestAgeMillis),
             queue("sent_total", "Messages accepted: its rate is the send throughput", QueueStats::sent),
@@ -83,6 +83,16 @@ public final class Metric {
                     "Redeliveries of leased messages: if it grows fast, workers are failing, crashing or "
                             + "exceeding their leases",
                     QueueStats::redelivered),
+            queue(
+                    "failed_total",
+                    "Deliveries that were nacked or rejected, or whose lease expired: if it grows as fast as "
+                            + "deliveries, every handler fails",
+                    QueueStats::failed),
+            queue(
+                    "leases_refused",
+                    "1 if this node refuses leases from the queue because dead letters take too much heap: "
+                            + "requeue or delete some",
+                    queue -> queue.leasesRefused() ? 1 : 0),
             queue(
                     "dead_lettered_total",
                     "Messages dead-lettered: they reached the delivery limit, were rejected or expired",

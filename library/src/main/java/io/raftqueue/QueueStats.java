@@ -4,6 +4,9 @@ package io.raftqueue;
  * The statistics of a queue, as known to this node. Counters start when the queue is created, and are identical on all
  * members that have applied the same log entries.
  *
+ * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
+ * constructors and accessors of earlier releases remain.
+ *
  * @param name the queue name
  * @param depth the number of ready messages, including blocked ones
  * @param blocked the ready messages that wait for an earlier message of their group, and cannot be taken or leased yet
@@ -13,7 +16,8 @@ package io.raftqueue;
  * @param bytes the payload bytes of all ready, leased and delayed messages; an estimate once the backlog has exceeded
  *     65,536 messages, or 256 in a queue without {@code maxBytes}
  * @param inFlight the messages that this node has removed but not yet passed to a caller or returned to the queue
- * @param oldestAgeMillis the wall-clock age of the head in milliseconds, or 0 if the queue is empty
+ * @param oldestAgeMillis the wall-clock age in milliseconds of the first ready message, even if it is blocked; 0 if no
+ *     message is ready
  * @param sent the messages accepted
  * @param taken the messages removed by poll and take, excluding those that were put back: {@code sent = depth + leased
  *     + delayed + dead + acked + taken + purged + expired}
@@ -25,6 +29,10 @@ package io.raftqueue;
  * @param putBack the number of times a removed message had no receiver and was returned to its position
  * @param refused the messages rejected because the queue was full
  * @param settings the current settings
+ * @param failed the deliveries that were nacked or rejected, or whose lease expired, since all members have run 0.3.0.
+ *     Since 0.3.0
+ * @param leasesRefused whether this node refuses to lease the queue's messages because dead letters take too much of its
+ *     heap; requeue or delete some. Always false on a client. Since 0.3.0
  */
 public record QueueStats(
         String name,
@@ -45,7 +53,54 @@ public record QueueStats(
         long purged,
         long putBack,
         long refused,
-        QueueSettings settings) {
+        QueueSettings settings,
+        long failed,
+        boolean leasesRefused) {
+    /** Creates stats without {@code failed} and {@code leasesRefused}. */
+    public QueueStats(
+            String name,
+            long depth,
+            long blocked,
+            long leased,
+            long delayed,
+            long dead,
+            long bytes,
+            long inFlight,
+            long oldestAgeMillis,
+            long sent,
+            long taken,
+            long acked,
+            long redelivered,
+            long setAside,
+            long expired,
+            long purged,
+            long putBack,
+            long refused,
+            QueueSettings settings) {
+        this(
+                name,
+                depth,
+                blocked,
+                leased,
+                delayed,
+                dead,
+                bytes,
+                inFlight,
+                oldestAgeMillis,
+                sent,
+                taken,
+                acked,
+                redelivered,
+                setAside,
+                expired,
+                purged,
+                putBack,
+                refused,
+                settings,
+                0,
+                false);
+    }
+
     /**
      * Creates stats without {@code blocked}.
      *

@@ -94,6 +94,16 @@ final class QueueBean implements QueueMXBean {
     }
 
     @Override
+    public long getFailed() {
+        return stat(QueueStats::failed);
+    }
+
+    @Override
+    public boolean isLeasesRefused() {
+        return stat(stats -> stats.leasesRefused() ? 1 : 0) == 1;
+    }
+
+    @Override
     public long getExpired() {
         return stat(QueueStats::expired);
     }

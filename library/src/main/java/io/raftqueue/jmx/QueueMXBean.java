@@ -36,6 +36,18 @@ public interface QueueMXBean {
     @Description("Redeliveries since the queue was created")
     long getRedelivered();
 
+    /** @since 0.3.0 */
+    @Description("Deliveries that were nacked or rejected, or whose lease expired")
+    default long getFailed() {
+        return 0;
+    }
+
+    /** @since 0.3.0 */
+    @Description("Whether this node refuses leases because dead letters take too much heap: requeue or delete some")
+    default boolean isLeasesRefused() {
+        return false;
+    }
+
     @Description("Messages dropped because their TTL expired, since the queue was created")
     long getExpired();
 
@@ -48,7 +60,7 @@ public interface QueueMXBean {
     @Description("Messages that this node has removed and not yet passed to a caller")
     long getInFlight();
 
-    @Description("Milliseconds since the message at the head was sent, by wall clock; 0 when the queue is empty")
+    @Description("Milliseconds since the first ready message was sent, by wall clock; 0 if none is ready")
     long getOldestAgeMillis();
 
     @Description("Messages accepted since the queue was created")

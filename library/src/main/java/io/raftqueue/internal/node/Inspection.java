@@ -66,11 +66,19 @@ final class Inspection<T> {
                 toPublicState(message.state()),
                 message.deliveries(),
                 message.holder() == null ? null : found.members().get(message.holder()),
-                message.until() == 0
-                        ? null
-                        : Instant.ofEpochMilli(System.currentTimeMillis() + message.until() - found.clusterTime()),
+                toInstant(message.until(), found),
                 error == null ? defaultError(message.state()) : new String(error.payload(), StandardCharsets.UTF_8),
-                reason(message.state()));
+                reason(message.state()),
+                toInstant(message.diedAt(), found),
+                message.blockedBy(),
+                message.consumer());
+    }
+
+    /** Converts a cluster time to this machine's wall clock, and 0 to null. */
+    private static @Nullable Instant toInstant(long clusterTime, QueueBackend.Messages found) {
+        return clusterTime == 0
+                ? null
+                : Instant.ofEpochMilli(System.currentTimeMillis() + clusterTime - found.clusterTime());
     }
 
     static MessageStatus.@Nullable Reason reason(StoredState state) {

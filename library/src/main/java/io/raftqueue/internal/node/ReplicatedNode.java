@@ -235,7 +235,9 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     private QueueStats stats(ReplicatedQueueStats stats) {
-        long age = stats.depth() == 0 ? 0 : Math.max(0, System.currentTimeMillis() - stats.headSentAtMillis());
+        // A server of 0.2.0 reports no send time while all ready messages are blocked.
+        long sentAt = stats.headSentAtMillis();
+        long age = stats.depth() == 0 || sentAt == 0 ? 0 : Math.max(0, System.currentTimeMillis() - sentAt);
         return new QueueStats(
                 stats.name(),
                 stats.depth(),
@@ -255,7 +257,9 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 stats.purged(),
                 stats.putBack(),
                 stats.refused(),
-                QueueSetting.settings(stats.settings()::get));
+                QueueSetting.settings(stats.settings()::get),
+                stats.deliveries().failed(),
+                backend.refusesLeases(stats));
     }
 
     @Override

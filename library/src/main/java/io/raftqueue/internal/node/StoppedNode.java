@@ -137,7 +137,10 @@ public final class StoppedNode implements NodeDirectory {
                 error == null
                         ? Inspection.defaultError(found.state())
                         : new String(error.payload(), StandardCharsets.UTF_8),
-                Inspection.reason(found.state()));
+                Inspection.reason(found.state()),
+                found.diedAt() == 0 ? null : Instant.ofEpochMilli(now + found.diedAt() - clusterTime),
+                found.blockedBy(),
+                found.consumer());
         return new Stored(
                 queue,
                 status,

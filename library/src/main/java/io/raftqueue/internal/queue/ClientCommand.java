@@ -57,6 +57,11 @@ public record ClientCommand(long session, long request, int position, Command co
         command.forEachOtherQueue(out);
     }
 
+    @Override
+    public void writeTexts(Consumer<String> out) {
+        command.writeTexts(out);
+    }
+
     static Command read(String queue, WireReader in, Bodies bodies) {
         long session = in.getNumber("session");
         long request = in.getNumber("request");

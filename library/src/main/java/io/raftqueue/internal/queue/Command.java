@@ -54,6 +54,9 @@ public sealed interface Command
     /** Emits the names of the other queues that the command changes. They follow the numeric fields on the wire. */
     default void forEachOtherQueue(Consumer<String> out) {}
 
+    /** Emits the text fields. They follow the names of the other queues on the wire. */
+    default void writeTexts(Consumer<String> out) {}
+
     /** Throws IllegalArgumentException if a name is invalid. Called for every submitted command. */
     default void checkNames() {
         Name.checked("queue name", queue());

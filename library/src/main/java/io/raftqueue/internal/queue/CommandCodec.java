@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * commands     varint count, then each:
  *                tag    byte
  *                queue  string; empty: same as the previous command
- *                numeric fields as varints, then other queue names as strings, as emitted by
- *                        {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} for that {@link CommandTag}
+ *                numeric fields as varints, then other queue names and text fields as strings, as emitted by
+ *                        {@link Command#writeNumbers}, {@link Command#forEachOtherQueue} and {@link Command#writeTexts}
  * bodies       each as {@link MessageCodec} writes it, to the end of the batch
  * </pre>
  *
@@ -42,14 +42,17 @@ public final class CommandCodec {
     /** The format level of the second release, which may also have written lower levels: see {@link InterimLevels}. */
     public static final int LEVEL_5 = 5;
 
-    /** The format level of the third release. Everything new in that release uses this level. */
+    /** The format level of the third release. */
     public static final int LEVEL_6 = 6;
+
+    /** The format level of the fourth release. Everything new in that release uses this level. */
+    public static final int LEVEL_7 = 7;
 
     /** The newest level that this release supports: that of its newest command, setting or rule. */
     public static final int LEVEL = Stream.concat(
                     Stream.of(CommandTag.values()).map(tag -> tag.level),
                     Stream.of(Setting.values()).map(Setting::level))
-            .reduce(LEVEL_6, Math::max);
+            .reduce(LEVEL_7, Math::max);
 
     public static final int MAX_COMMANDS = 65_536;
 
@@ -222,6 +225,7 @@ public final class CommandCodec {
             previous = command.queue();
             command.writeNumbers(out::putVarint);
             command.forEachOtherQueue(out::putString);
+            command.writeTexts(out::putString);
         }
     }
 
@@ -272,6 +276,7 @@ public final class CommandCodec {
         Size size = new Size();
         command.writeNumbers(size);
         command.forEachOtherQueue(name -> size.bytes += WireWriter.stringSize(name));
+        command.writeTexts(text -> size.bytes += WireWriter.stringSize(text));
         return 1 + WireWriter.stringSize(command.queue()) + size.bytes;
     }
 

@@ -35,7 +35,13 @@ enum CommandTag {
     ACK_AND_SEND_TIMED(21, 5, SendingCommand.AckAndSend::readTimed),
     DELETE_DEAD(22, 6, (queue, in, bodies) -> new DeliveryCommand.Delete(queue, in.getNumber("id"), true)),
     EXTEND_DEFAULT(23, 6, DeliveryCommand.Extend::readWithDefaultLease),
-    CLIENT_COMMAND(24, 6, ClientCommand::read);
+    CLIENT_COMMAND(24, 6, ClientCommand::read),
+    LEASE_NAMED(25, 7, DeliveryCommand.Lease::readNamed),
+    MAKE_READY(26, 7, (queue, in, bodies) -> new DeliveryCommand.MakeReady(queue, in.getNumber("id"))),
+    REQUEUE_EDITED(
+            27,
+            7,
+            (queue, in, bodies) -> new DeliveryCommand.RequeueEdited(queue, in.getNumber("id"), bodies.next(in)));
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -17,6 +17,9 @@ final class Counters {
     long deadLettered;
     long expired;
 
+    /** Deliveries that were nacked or rejected, or whose lease expired. Counted from level 7 on. */
+    long failed;
+
     /** Returns the number of messages removed from the queue. */
     long removed() {
         return taken + acked + purged + expired;
@@ -36,6 +39,10 @@ final class Counters {
         out.putVarint(expired);
     }
 
+    void writeLevel7(WireWriter out) {
+        out.putVarint(failed);
+    }
+
     /**
      * @param firstId the first id of the queue's range, an exclusive upper bound on the number of messages taken
      */
@@ -53,5 +60,9 @@ final class Counters {
         redelivered = in.getVarint(0, Long.MAX_VALUE, "redelivered");
         deadLettered = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
         expired = in.getVarint(0, range.nextId() - 1, "expired");
+    }
+
+    void readLevel7(WireReader in) {
+        failed = in.getVarint(0, Long.MAX_VALUE, "failed");
     }
 }

@@ -1,9 +1,11 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.CommandCodec.Bodies;
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -64,9 +66,23 @@ public sealed interface DeliveryCommand extends Command {
      * @param maxBytes a soft limit on the total payload bytes; 0 for no limit
      * @param leaseMillis the lease duration; 0 to use the queue's setting
      * @param secret becomes the receipt secret if the state has none yet; 0 if the sender knows that it has one
+     * @param consumer the name that operators see as the holder of the messages, or null
      */
-    record Lease(String queue, int max, long maxBytes, long leaseMillis, long secret) implements DeliveryCommand {
+    record Lease(
+            String queue,
+            int max,
+            long maxBytes,
+            long leaseMillis,
+            long secret,
+            @Nullable String consumer) implements DeliveryCommand {
+        public Lease(String queue, int max, long maxBytes, long leaseMillis, long secret) {
+            this(queue, max, maxBytes, leaseMillis, secret, null);
+        }
+
         public Lease {
+            if (consumer != null) {
+                ConsumerName.checked(consumer);
+            }
             if (max < 1 || maxBytes < 0 || secret < 0) {
                 throw new IllegalArgumentException("a Lease from queue " + queue + " asks for " + max + " messages of "
                         + maxBytes + " bytes with secret " + (secret < 0 ? "below 0" : "given"));
@@ -79,7 +95,14 @@ public sealed interface DeliveryCommand extends Command {
 
         @Override
         public CommandTag tag() {
-            return CommandTag.LEASE;
+            return consumer == null ? CommandTag.LEASE : CommandTag.LEASE_NAMED;
+        }
+
+        @Override
+        public void writeTexts(Consumer<String> out) {
+            if (consumer != null) {
+                out.accept(consumer);
+            }
         }
 
         @Override
@@ -90,13 +113,22 @@ public sealed interface DeliveryCommand extends Command {
             out.accept(secret);
         }
 
-        static Command read(String queue, WireReader in, Bodies bodies) {
+        static Lease read(String queue, WireReader in, Bodies bodies) {
             return new Lease(
                     queue,
                     in.getSmallNumber("messages to lease"),
                     in.getNumber("bytes to lease"),
                     in.getNumber("lease"),
                     in.getNumber("secret"));
+        }
+
+        static Lease readNamed(String queue, WireReader in, Bodies bodies) {
+            return read(queue, in, bodies).withConsumer(in.getString(ConsumerName.MAX_LENGTH, "name of a consumer"));
+        }
+
+        /** Returns a copy with the given consumer name. */
+        public Lease withConsumer(@Nullable String name) {
+            return new Lease(queue, max, maxBytes, leaseMillis, secret, name);
         }
 
         @Override
@@ -305,6 +337,69 @@ public sealed interface DeliveryCommand extends Command {
         }
     }
 
+    /** Replaces the body of a dead letter and requeues it, as {@link Requeue} does. */
+    record RequeueEdited(String queue, long id, MessageBody message) implements DeliveryCommand {
+        public RequeueEdited {
+            checkId(queue, id);
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.REQUEUE_EDITED;
+        }
+
+        @Override
+        public void writeNumbers(LongConsumer out) {
+            out.accept(id);
+        }
+
+        @Override
+        public int bodies() {
+            return 1;
+        }
+
+        @Override
+        public MessageBody body(int index) {
+            return message;
+        }
+
+        /** It adds no message, and its send time is that of the original send. */
+        @Override
+        public boolean needsDiskSpace() {
+            return false;
+        }
+
+        @Override
+        public Result apply(QueueData queue, BatchContext batch) {
+            return batch.deliveries.requeueEdited(queue, this, batch.slot);
+        }
+    }
+
+    /**
+     * Ends the delay or the lease of a message. A lease ends as by {@link NackType#RELEASE}, so its receipt can no
+     * longer acknowledge or extend it. The result is {@link Result.Requeued}, with 0 for a message in any other state.
+     */
+    record MakeReady(String queue, long id) implements DeliveryCommand {
+        public MakeReady {
+            checkId(queue, id);
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.MAKE_READY;
+        }
+
+        @Override
+        public void writeNumbers(LongConsumer out) {
+            out.accept(id);
+        }
+
+        @Override
+        public Result apply(QueueData queue, BatchContext batch) {
+            return batch.deliveries.makeReady(queue, this);
+        }
+    }
+
     /**
      * Removes one message unless it is leased.
      *
@@ -312,9 +407,7 @@ public sealed interface DeliveryCommand extends Command {
      */
     record Delete(String queue, long id, boolean onlyDead) implements DeliveryCommand {
         public Delete {
-            if (id < 1) {
-                throw new IllegalArgumentException("no message of queue " + queue + " has id " + id);
-            }
+            checkId(queue, id);
         }
 
         public Delete(String queue, long id) {
@@ -441,6 +534,12 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
             return new Result.Done();
+        }
+    }
+
+    private static void checkId(String queue, long id) {
+        if (id < 1) {
+            throw new IllegalArgumentException("no message of queue " + queue + " has id " + id);
         }
     }
 

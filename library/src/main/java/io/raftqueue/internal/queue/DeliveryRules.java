@@ -33,6 +33,9 @@ final class DeliveryRules {
     private final ChangeRuns runs;
     private final LongSupplier deadLetterCount;
 
+    /** See {@link Rules#recordsFailures}. */
+    private final boolean recordsFailures;
+
     /** See {@link Rules.Limits#maxExpirations}. */
     private final int limit;
 
@@ -49,14 +52,21 @@ final class DeliveryRules {
      * @param deadLetters supplies the number of dead letters in all queues
      */
     DeliveryRules(
-            long index, long time, UUID node, LongSupplier uids, ChangeRuns runs, LongSupplier deadLetters, int limit) {
+            long index,
+            long time,
+            UUID node,
+            LongSupplier uids,
+            ChangeRuns runs,
+            LongSupplier deadLetters,
+            Rules rules) {
         this.index = index;
         this.time = time;
         this.node = node;
         this.uids = uids;
         this.runs = runs;
         this.deadLetterCount = deadLetters;
-        this.limit = limit;
+        this.recordsFailures = rules.recordsFailures();
+        this.limit = rules.limits().maxExpirations();
     }
 
     /** Processes the leases, delays and TTLs that are due. Returns false if there were none. */
@@ -65,6 +75,7 @@ final class DeliveryRules {
         TrackedMessage message = queue.tracked.nextDue(time);
         while (message != null && processed < limit) {
             boolean leased = message.state == StoredState.LEASED;
+            countFailure(queue, message);
             if (message.purged) {
                 purge(queue, message);
             } else if (leased && exceededMaxDeliveries(queue, message)) {
@@ -83,7 +94,7 @@ final class DeliveryRules {
 
     private int expireRange(QueueData queue, int limit) {
         boolean keep = queue.setting(Setting.KEEP_EXPIRED) == 1 && deadLetterCount.getAsLong() < MAX_KEPT_EXPIRED;
-        return queue.expireRange(time, keep, limit, runs);
+        return queue.expireRange(time, keep, diedAt(), limit, runs);
     }
 
     /**
@@ -122,6 +133,7 @@ final class DeliveryRules {
         }
         for (TrackedMessage message : run) {
             deliver(queue, message);
+            message.consumer = lease.consumer();
             if (alreadyTracked) {
                 queue.tracked.setState(message, StoredState.LEASED, time + millis);
             } else {
@@ -201,6 +213,9 @@ final class DeliveryRules {
             if (message == null) {
                 return wasNacked(queue, delivery, nack.nackType());
             }
+            if (nack.nackType() != NackType.RELEASE) {
+                countFailure(queue, message);
+            }
             // Allowed even after the lease has expired, until the message is redelivered.
             endDelivery(queue, message, nack, slot);
             return true;
@@ -212,7 +227,7 @@ final class DeliveryRules {
             purge(queue, message);
             return;
         }
-        message.fenced = true;
+        message.fence();
         if (nack.error() != null) {
             queue.bodies.setError(message, nack.error(), slot, uids, runs);
         }
@@ -267,22 +282,55 @@ final class DeliveryRules {
     Result requeue(QueueData queue, DeliveryCommand.Requeue requeue) {
         List<TrackedMessage> deadLetters =
                 deadLetters(queue, requeue.id(), Math.min(requeue.max(), DeliveryCommand.MAX_DEAD_LETTERS));
-        for (TrackedMessage message : deadLetters) {
-            message.deliveries = 0;
-            queue.bodies.releaseError(message, runs);
-            long defaultTtl = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
-            long ttl = message.timeToLive >= 0 ? message.timeToLive : defaultTtl;
-            message.expires = ttl == 0 ? 0 : time + ttl;
+        deadLetters.forEach(message -> requeue(queue, message));
+        return new Result.Requeued(deadLetters.size());
+    }
+
+    /**
+     * @param slot the batch slot of the new body
+     */
+    Result requeueEdited(QueueData queue, DeliveryCommand.RequeueEdited edit, int slot) {
+        TrackedMessage message = queue.tracked.find(edit.id());
+        if (message == null || !message.state.isDead()) {
+            return new Result.Requeued(0);
+        }
+        queue.bodies.replace(message, edit.message(), slot, uids, runs);
+        requeue(queue, message);
+        return new Result.Requeued(1);
+    }
+
+    private void requeue(QueueData queue, TrackedMessage message) {
+        message.deliveries = 0;
+        queue.bodies.releaseError(message, runs);
+        long defaultTtl = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
+        long ttl = message.timeToLive >= 0 ? message.timeToLive : defaultTtl;
+        message.expires = ttl == 0 ? 0 : time + ttl;
+        makeReady(queue, message);
+    }
+
+    Result makeReady(QueueData queue, DeliveryCommand.MakeReady command) {
+        TrackedMessage message = queue.tracked.find(command.id());
+        if (message == null || message.state == StoredState.READY || message.state.isDead()) {
+            return new Result.Requeued(0);
+        }
+        if (message.state == StoredState.LEASED) {
+            // Without the fence, the worker's next extension would renew the lease.
+            message.fence();
+            message.deliveries--;
+        }
+        if (message.purged) {
+            purge(queue, message);
+        } else {
             makeReady(queue, message);
         }
-        return new Result.Requeued(deadLetters.size());
+        return new Result.Requeued(1);
     }
 
     /** Invalidates the earlier deliveries of a message that was taken and then returned. */
     void onReturned(TrackedMessage message) {
         if (message.deliveries > 0) {
             message.entry = index;
-            message.fenced = true;
+            message.fence();
             message.holder = node;
         }
     }
@@ -355,10 +403,21 @@ final class DeliveryRules {
         return limit > 0 && message.deliveries >= limit;
     }
 
-    private static void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {
-        message.fenced = true;
+    /** Counts the end of a lease as a failure. A nack that follows the expiry of its lease is not counted again. */
+    private void countFailure(QueueData queue, TrackedMessage message) {
+        if (recordsFailures && message.state == StoredState.LEASED) {
+            queue.counters.failed++;
+        }
+    }
+
+    private long diedAt() {
+        return recordsFailures ? time : 0;
+    }
+
+    private void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {
+        message.fence();
         queue.counters.deadLettered++;
-        queue.tracked.setState(message, reason, 0);
+        queue.tracked.setState(message, reason, diedAt());
     }
 
     private void expire(QueueData queue, TrackedMessage message) {

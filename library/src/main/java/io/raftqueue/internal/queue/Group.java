@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -9,11 +10,16 @@ import org.jspecify.annotations.Nullable;
 /** The messages of one group, excluding dead letters. At most one of them is available at a time. */
 final class Group {
     private final TreeMap<Long, TrackedMessage> messages = new TreeMap<>();
-    private int leased;
+
+    private @Nullable TrackedMessage leased;
 
     /** The message that {@link TrackedMessages} lists as available. */
     @Nullable
     TrackedMessage ready;
+
+    /** The message that {@link TrackedMessages} lists as the oldest blocked one. */
+    @Nullable
+    TrackedMessage blocked;
 
     /**
      * Returns the hash of a group name for {@link TrackedMessage#group}, or 0 for no group. A collision is harmless:
@@ -29,12 +35,16 @@ final class Group {
 
     void add(TrackedMessage message) {
         messages.put(message.id, message);
-        leased += message.state == StoredState.LEASED ? 1 : 0;
+        if (message.state == StoredState.LEASED) {
+            leased = message;
+        }
     }
 
     void remove(TrackedMessage message) {
         messages.remove(message.id);
-        leased -= message.state == StoredState.LEASED ? 1 : 0;
+        if (leased == message) {
+            leased = null;
+        }
     }
 
     boolean isEmpty() {
@@ -45,6 +55,24 @@ final class Group {
     @Nullable
     TrackedMessage next() {
         Map.Entry<Long, TrackedMessage> first = messages.firstEntry();
-        return first != null && leased == 0 && first.getValue().state == StoredState.READY ? first.getValue() : null;
+        return first != null && leased == null && first.getValue().state == StoredState.READY ? first.getValue() : null;
+    }
+
+    /** Returns the message that the others wait for: the leased one, or else the oldest. */
+    TrackedMessage blocker() {
+        return leased != null
+                ? leased
+                : Objects.requireNonNull(messages.firstEntry()).getValue();
+    }
+
+    /** Returns the oldest ready message, or null. */
+    @Nullable
+    TrackedMessage firstReady() {
+        for (TrackedMessage message : messages.values()) {
+            if (message.state == StoredState.READY) {
+                return message;
+            }
+        }
+        return null;
     }
 }

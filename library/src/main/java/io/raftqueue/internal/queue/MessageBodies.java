@@ -92,6 +92,14 @@ final class MessageBodies {
         }
     }
 
+    /** Replaces the body of a dead letter, and releases the old one. */
+    void replace(TrackedMessage message, MessageBody edited, int slot, LongSupplier uids, ChangeRuns runs) {
+        rewrite(message, message.bodyQueue, message.body, slot, uids, runs);
+        message.bytes = edited.size();
+        message.sentAtMillis = edited.sentAtMillis();
+        message.group = Group.hash(edited.group());
+    }
+
     /** Records that a body was rewritten, and releases the old copy. */
     void rewrite(TrackedMessage message, long bodyQueue, long body, int slot, LongSupplier uids, ChangeRuns runs) {
         if (message.bodyQueue == bodyQueue && message.body == body) {

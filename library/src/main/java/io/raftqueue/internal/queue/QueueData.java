@@ -261,17 +261,19 @@ final class QueueData {
      * Expires the messages in the range whose TTL has elapsed.
      *
      * @param keep whether to dead-letter them
+     * @param diedAt the time to record in dead letters
      * @param limit the maximum number of runs to expire; each dead-lettered message counts as a run
      * @return the number of runs expired
      */
-    int expireRange(long time, boolean keep, int limit, ChangeRuns runs) {
+    int expireRange(long time, boolean keep, long diedAt, int limit, ChangeRuns runs) {
         int expired = 0;
         long id = range.firstExpired(time);
         while (id < Long.MAX_VALUE && expired < limit) {
             if (keep) {
                 TrackedMessage message = trackOne(id);
                 message.state = StoredState.EXPIRED;
-                message.fenced = true;
+                message.until = diedAt;
+                message.fence();
                 tracked.add(message);
                 counters.deadLettered++;
             } else {
@@ -394,7 +396,7 @@ final class QueueData {
                 bytes(),
                 head == null ? range.firstId() : head.id,
                 nextId(),
-                head == null ? range.oldestSentAt() : head.sentAtMillis,
+                oldestReadySentAt(),
                 counters.taken,
                 counters.purged,
                 counters.putBack,
@@ -408,8 +410,17 @@ final class QueueData {
                         counters.redelivered,
                         counters.deadLettered,
                         counters.expired,
-                        head != null),
+                        head != null,
+                        counters.failed),
                 settings);
+    }
+
+    /** Returns the send time of the first ready message, even if its group blocks it; 0 if none is ready. */
+    private long oldestReadySentAt() {
+        TrackedMessage oldest = tracked.oldestReady();
+        return oldest != null && (oldest.id < range.firstId() || range.isEmpty())
+                ? oldest.sentAtMillis
+                : range.oldestSentAt();
     }
 
     /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
@@ -424,8 +435,7 @@ final class QueueData {
                 found.add(bodies.locate(rangeId).withExpiry(range.expires(rangeId)));
                 rangeId = range.next(rangeId + 1);
             } else if (next != null) {
-                boolean blocked = next.state == StoredState.READY && !tracked.isAvailable(next);
-                found.add(StoredMessage.of(next, blocked, bodies.secondary.uid()));
+                found.add(StoredMessage.of(next, tracked.blockedBy(next), bodies.secondary.uid()));
                 next = nextIn(states, trackedMessages);
             } else {
                 break;
@@ -474,13 +484,16 @@ final class QueueData {
         for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
             settings.write(out, higher);
         }
+        if (level >= CommandCodec.LEVEL_7) {
+            counters.writeLevel7(out);
+        }
     }
 
     private void writeLevel5(WireWriter out, int level) {
         returnable.write(out);
         counters.writeLevel5(out);
         bodies.write(out, range.firstId(), nextId(), level);
-        tracked.write(out, uid);
+        tracked.write(out, uid, level);
         range.write(out, level);
     }
 
@@ -510,6 +523,9 @@ final class QueueData {
         for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
             settings = settings.read(in, higher);
         }
+        if (level >= CommandCodec.LEVEL_7) {
+            counters.readLevel7(in);
+        }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");
@@ -530,7 +546,7 @@ final class QueueData {
         counters.readLevel5(in, range);
         long nextId = range.nextId();
         MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());
-        TrackedMessages tracked = TrackedMessages.read(in, uid, nextId, bodies);
+        TrackedMessages tracked = TrackedMessages.read(in, uid, nextId, bodies, queues.level());
         QueueData queue = new QueueData(name, uid, range, tracked, bodies, counters, queues.settled);
         if (interim != null) {
             interim.readSettled(in, uid);

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -9,7 +10,7 @@ import java.util.UUID;
 
 /**
  * Encodes queue stats and message metadata for clients. A client may run a different release than the server, so
- * unknown settings are skipped.
+ * unknown settings are skipped, and the fields of level 7 are included only if {@code extended} is set.
  */
 public final class QueueStatsCodec {
     private QueueStatsCodec() {}
@@ -18,7 +19,7 @@ public final class QueueStatsCodec {
      * Writes the stats: string name, varints in the order of {@link ReplicatedQueueStats} and
      * {@link ReplicatedQueueStats.Deliveries}, a flag; then the number of settings, each as number and value.
      */
-    public static void write(ReplicatedQueueStats stats, WireWriter out) {
+    public static void write(ReplicatedQueueStats stats, boolean extended, WireWriter out) {
         ReplicatedQueueStats.Deliveries deliveries = stats.deliveries();
         out.putString(stats.name())
                 .putVarint(stats.uid())
@@ -39,14 +40,17 @@ public final class QueueStatsCodec {
                 .putVarint(deliveries.redelivered())
                 .putVarint(deliveries.deadLettered())
                 .putVarint(deliveries.expired())
-                .putFlag(deliveries.headTracked())
-                .putVarint(stats.settings().values().size());
+                .putFlag(deliveries.headTracked());
+        if (extended) {
+            out.putVarint(deliveries.failed());
+        }
+        out.putVarint(stats.settings().values().size());
         stats.settings()
                 .values()
                 .forEach((setting, value) -> out.putVarint(setting.number()).putVarint(value));
     }
 
-    public static ReplicatedQueueStats read(WireReader in) {
+    public static ReplicatedQueueStats read(WireReader in, boolean extended) {
         return new ReplicatedQueueStats(
                 in.getString(Name.MAX_LENGTH, "queue name"),
                 in.getNumber("queue uid"),
@@ -68,7 +72,8 @@ public final class QueueStatsCodec {
                         in.getNumber("redelivered"),
                         in.getNumber("dead-lettered"),
                         in.getNumber("expired"),
-                        in.getFlag()),
+                        in.getFlag(),
+                        extended ? in.getNumber("failed") : 0),
                 settings(in));
     }
 
@@ -85,7 +90,7 @@ public final class QueueStatsCodec {
     }
 
     /** Writes a message's metadata, without its body: varints and flags in the order of {@link StoredMessage}. */
-    public static void write(StoredMessage message, WireWriter out) {
+    public static void write(StoredMessage message, boolean extended, WireWriter out) {
         UUID holder = message.holder();
         out.putVarint(message.id())
                 .putVarint(message.bodyQueue())
@@ -100,9 +105,16 @@ public final class QueueStatsCodec {
             out.putUuid(holder);
         }
         out.putVarint(message.errorQueue()).putVarint(message.errorBody());
+        if (extended) {
+            String consumer = message.consumer();
+            out.putVarint(message.blockedBy()).putVarint(message.diedAt()).putFlag(consumer != null);
+            if (consumer != null) {
+                out.putString(consumer);
+            }
+        }
     }
 
-    public static StoredMessage readMessage(WireReader in) {
+    public static StoredMessage readMessage(WireReader in, boolean extended) {
         return new StoredMessage(
                 in.getNumber("id"),
                 in.getNumber("body queue"),
@@ -114,6 +126,9 @@ public final class QueueStatsCodec {
                 in.getSmallNumber("number of deliveries"),
                 in.getFlag() ? in.getUuid() : null,
                 in.getNumber("queue of an error"),
-                in.getNumber("id of an error"));
+                in.getNumber("id of an error"),
+                extended ? in.getNumber("blocking message") : 0,
+                extended ? in.getNumber("dead-letter time") : 0,
+                extended && in.getFlag() ? in.getString(ConsumerName.MAX_LENGTH, "name of a consumer") : null);
     }
 }

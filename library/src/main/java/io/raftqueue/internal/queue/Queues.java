@@ -132,14 +132,7 @@ final class Queues {
         List<Result> results = new ArrayList<>(batch.commands().size());
         ChangeRuns runs = new ChangeRuns(changes, index);
         LongSupplier uids = () -> nextUid++;
-        var deliveries = new DeliveryRules(
-                index,
-                time,
-                batch.node(),
-                uids,
-                runs,
-                this::deadLetterCount,
-                rules.limits().maxExpirations());
+        var deliveries = new DeliveryRules(index, time, batch.node(), uids, runs, this::deadLetterCount, rules);
         var context = new BatchContext(this, sends, deliveries, runs, uids, time);
         if (time >= nothingDueBefore) {
             processDue(index, time, deliveries);

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     and 1/64
  * @param headId the id of the next message to deliver, or of the next message sent if none is ready
  * @param nextId the id of the next message sent
- * @param headSentAtMillis the wall clock send time of the head, interpolated in a long backlog; 0 if no message is
- *     ready
+ * @param headSentAtMillis the wall clock send time of the first ready message, even if it is blocked by its group;
+ *     interpolated in a long backlog; 0 if no message is ready
  * @param taken messages removed by takes and not returned
  * @param purged messages removed by purges or deleted individually
  * @param putBack the number of times a taken message was returned
@@ -60,6 +60,7 @@ public record ReplicatedQueueStats(
      * @param expired messages dropped because their TTL elapsed
      * @param headTracked whether the next message to deliver is already tracked, so that leasing it needs no additional
      *     heap
+     * @param failed deliveries that were nacked or rejected, or whose lease expired; counted from level 7 on
      */
     public record Deliveries(
             int leased,
@@ -70,9 +71,10 @@ public record ReplicatedQueueStats(
             long redelivered,
             long deadLettered,
             long expired,
-            boolean headTracked) {
+            boolean headTracked,
+            long failed) {
         /** The stats of a queue that has never leased a message. */
-        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false);
+        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0);
     }
 
     /** The value of each {@link Setting} of the queue. */

@@ -17,6 +17,7 @@ package io.raftqueue.internal.queue;
  * @param keysStayExpired whether an expired idempotency key stays expired when the window grows
  * @param reportsRefusedPosition whether a rejected batch send identifies the offending message
  * @param fingerprintsTraceHeaders whether a retried send with different trace headers counts as different content
+ * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
  * @param limits identical at all levels
  */
 record Rules(
@@ -29,6 +30,7 @@ record Rules(
         boolean keysStayExpired,
         boolean reportsRefusedPosition,
         boolean fingerprintsTraceHeaders,
+        boolean recordsFailures,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -55,6 +57,17 @@ record Rules(
     static Rules of(int level) {
         boolean level5 = level >= CommandCodec.LEVEL_5;
         boolean level6 = level >= CommandCodec.LEVEL_6;
-        return new Rules(level5, level5, level6, level6, level6, level6, level6, level6, !level6, Limits.DEFAULT);
+        return new Rules(
+                level5,
+                level5,
+                level6,
+                level6,
+                level6,
+                level6,
+                level6,
+                level6,
+                !level6,
+                level >= CommandCodec.LEVEL_7,
+                Limits.DEFAULT);
     }
 }

@@ -12,7 +12,7 @@ import java.util.function.IntFunction;
 
 /**
  * The snapshot format of a {@link QueueState}. Equal states have equal bytes, and the log adds checksums. Fields marked
- * (5) exist from version 5 on, and those marked (6) from version 6 on. {@link InterimLevels} reads versions 2 and 3;
+ * (5) exist from version 5 on, and likewise for (6) and (7). {@link InterimLevels} reads versions 2 and 3;
  * version 4 never existed.
  *
  * <pre>
@@ -50,6 +50,7 @@ import java.util.function.IntFunction;
  *              {@link MovedBodies#write}
  *              (5) tracked messages: see {@link TrackedMessages#write}
  *              (5) the holes and expiry times of the range: see {@link MessageIdRange#write}
+ *              (7) varint count of failed deliveries
  * </pre>
  */
 final class StateSnapshot {

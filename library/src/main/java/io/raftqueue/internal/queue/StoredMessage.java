@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param holder the member that last leased it; null if {@code deliveries} is 0
  * @param expires the cluster time at which its TTL elapses, or 0 for never
  * @param errorQueue the body queue that holds its last error text, or 0
+ * @param blockedBy the id of the message that it waits for if it is blocked; 0 otherwise, or if that is unknown
+ * @param diedAt the cluster time at which it was dead-lettered; 0 if it is not a dead letter, or if that is unknown
+ * @param consumer the name of the consumer that holds its lease; null if it is not leased or the consumer gave none
  */
 public record StoredMessage(
         long id,
@@ -24,11 +27,14 @@ public record StoredMessage(
         int deliveries,
         @Nullable UUID holder,
         long errorQueue,
-        long errorBody) {
+        long errorBody,
+        long blockedBy,
+        long diedAt,
+        @Nullable String consumer) {
 
     /** Creates a ready message that was never delivered. */
     public StoredMessage(long id, long bodyQueue, long body) {
-        this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0);
+        this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0, 0, 0, null);
     }
 
     /** Returns a copy with the given expiry time. */
@@ -36,21 +42,38 @@ public record StoredMessage(
         return end == expires
                 ? this
                 : new StoredMessage(
-                        id, bodyQueue, body, state, blocked, until, end, deliveries, holder, errorQueue, errorBody);
+                        id,
+                        bodyQueue,
+                        body,
+                        state,
+                        blocked,
+                        until,
+                        end,
+                        deliveries,
+                        holder,
+                        errorQueue,
+                        errorBody,
+                        blockedBy,
+                        diedAt,
+                        consumer);
     }
 
-    static StoredMessage of(TrackedMessage message, boolean blocked, long errorQueue) {
+    static StoredMessage of(TrackedMessage message, long blockedBy, long errorQueue) {
+        boolean dead = message.state.isDead();
         return new StoredMessage(
                 message.id,
                 message.bodyQueue,
                 message.body,
                 message.state,
-                blocked,
-                message.until,
+                blockedBy > 0,
+                dead ? 0 : message.until,
                 message.expires,
                 message.deliveries,
                 message.deliveries == 0 ? null : message.holder,
                 message.errorBody == 0 ? 0 : errorQueue,
-                message.errorBody);
+                message.errorBody,
+                blockedBy,
+                dead ? message.until : 0,
+                message.state == StoredState.LEASED ? message.consumer : null);
     }
 }

@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class TrackedMessage {
     final long id;
-    final long bytes;
-    final long sentAtMillis;
+
+    /** These change only when a dead letter is edited. */
+    long bytes;
+
+    long sentAtMillis;
 
     /** The log location of the body: under the queue's uid, or among the secondary bodies. */
     long bodyQueue;
@@ -19,7 +22,10 @@ final class TrackedMessage {
 
     StoredState state = StoredState.READY;
 
-    /** The cluster time at which the lease or delay expires, or 0 if there is neither. */
+    /**
+     * The cluster time at which the lease or delay expires, or at which the message was dead-lettered. Otherwise 0, as
+     * for a message that was dead-lettered before level 7.
+     */
     long until;
 
     /** The cluster time at which the message expires unless it is leased; 0 for never. */
@@ -49,6 +55,10 @@ final class TrackedMessage {
     @Nullable
     UUID holder;
 
+    /** The name of the consumer of that delivery, while it can be settled; null if it gave none. */
+    @Nullable
+    String consumer;
+
     /** The number of the last error text among the secondary bodies, or 0. */
     long errorBody;
 
@@ -63,6 +73,12 @@ final class TrackedMessage {
         this.body = body;
         this.bytes = bytes;
         this.sentAtMillis = sentAtMillis;
+    }
+
+    /** Invalidates the receipt of the latest delivery. */
+    void fence() {
+        fenced = true;
+        consumer = null;
     }
 
     /** Whether the TTL has elapsed. An expired message is never delivered, although it may be removed later. */

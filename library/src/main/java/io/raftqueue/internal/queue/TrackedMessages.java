@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
@@ -29,6 +30,9 @@ final class TrackedMessages {
     private static final int EXPIRES = 512;
     private static final int GROUPED = 1_024;
     private static final int OWN_TIME_TO_LIVE = 2_048;
+    // From level 7 on.
+    private static final int DIED_AT = 4_096;
+    private static final int CONSUMER = 8_192;
 
     /** The time at which a message's lease, delay or TTL expires. */
     private record Due(long at, long id) implements Comparable<Due> {
@@ -45,6 +49,9 @@ final class TrackedMessages {
 
     /** The messages that are available now. */
     private final TreeMap<Long, TrackedMessage> ready = new TreeMap<>();
+
+    /** The oldest ready message of each group that has no available one. */
+    private final TreeMap<Long, TrackedMessage> blockedHeads = new TreeMap<>();
 
     private final Map<Long, Group> groups = new TreeMap<>();
 
@@ -99,6 +106,23 @@ final class TrackedMessages {
 
     boolean isAvailable(TrackedMessage message) {
         return ready.containsKey(message.id);
+    }
+
+    /** Returns the id of the message that this one waits for, or 0 if it is not blocked by its group. */
+    long blockedBy(TrackedMessage message) {
+        boolean blocked = message.state == StoredState.READY && !isAvailable(message);
+        return blocked ? Objects.requireNonNull(groups.get(message.group)).blocker().id : 0;
+    }
+
+    /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
+    @Nullable
+    TrackedMessage oldestReady() {
+        TrackedMessage available = firstReady();
+        if (blockedHeads.isEmpty()) {
+            return available;
+        }
+        TrackedMessage blocked = blockedHeads.firstEntry().getValue();
+        return available != null && available.id < blocked.id ? available : blocked;
     }
 
     /** Returns the next message to deliver, or null. */
@@ -172,6 +196,7 @@ final class TrackedMessages {
         byId.clear();
         dead.clear();
         ready.clear();
+        blockedHeads.clear();
         groups.clear();
         due.clear();
         Arrays.fill(counts, 0);
@@ -217,14 +242,22 @@ final class TrackedMessages {
 
     private void refresh(Group group) {
         TrackedMessage next = group.next();
-        if (group.ready != next) {
-            if (group.ready != null) {
-                ready.remove(group.ready.id);
+        TrackedMessage blocked = next == null ? group.firstReady() : null;
+        replace(ready, group.ready, next);
+        replace(blockedHeads, group.blocked, blocked);
+        group.ready = next;
+        group.blocked = blocked;
+    }
+
+    private static void replace(
+            Map<Long, TrackedMessage> index, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        if (before != after) {
+            if (before != null) {
+                index.remove(before.id);
             }
-            if (next != null) {
-                ready.put(next.id, next);
+            if (after != null) {
+                index.put(after.id, after);
             }
-            group.ready = next;
         }
     }
 
@@ -257,20 +290,30 @@ final class TrackedMessages {
         }
     }
 
-    void write(WireWriter out, long queueUid) {
+    void write(WireWriter out, long queueUid, int level) {
         var holders = new TreeSet<UUID>();
+        var consumers = new TreeSet<String>();
         byId.values().forEach(message -> {
             if (message.holder != null) {
                 holders.add(message.holder);
+            }
+            if (message.consumer != null) {
+                consumers.add(message.consumer);
             }
         });
         out.putVarint(holders.size());
         holders.forEach(out::putUuid);
         List<UUID> numbered = List.copyOf(holders);
+        if (level >= CommandCodec.LEVEL_7) {
+            out.putVarint(consumers.size());
+            consumers.forEach(out::putString);
+        }
+        List<String> numberedConsumers = List.copyOf(consumers);
         out.putVarint(byId.size());
         TrackedMessage previous = new TrackedMessage(0, 0, 0, 0, 0);
         for (TrackedMessage message : byId.values()) {
             boolean inPlace = message.bodyQueue == queueUid;
+            boolean hasDiedAt = message.state.isDead() && message.until > 0;
             out.putVarint(message.id - previous.id - 1);
             out.putVarint(message.state.number()
                     | (inPlace ? 0 : SECONDARY_BODY)
@@ -281,7 +324,9 @@ final class TrackedMessages {
                     | (message.fenced ? FENCED : 0)
                     | (message.expires > 0 ? EXPIRES : 0)
                     | (message.group != 0 ? GROUPED : 0)
-                    | (message.timeToLive >= 0 ? OWN_TIME_TO_LIVE : 0));
+                    | (message.timeToLive >= 0 ? OWN_TIME_TO_LIVE : 0)
+                    | (hasDiedAt ? DIED_AT : 0)
+                    | (message.consumer != null ? CONSUMER : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
             }
@@ -296,7 +341,7 @@ final class TrackedMessages {
                 out.putVarint(message.errorBody);
                 out.putVarint(message.errorBytes);
             }
-            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
+            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED || hasDiedAt) {
                 out.putVarint(message.until);
             }
             if (message.expires > 0) {
@@ -308,6 +353,9 @@ final class TrackedMessages {
             if (message.timeToLive >= 0) {
                 out.putVarint(message.timeToLive);
             }
+            if (message.consumer != null) {
+                out.putVarint(Collections.binarySearch(numberedConsumers, message.consumer));
+            }
             previous = message;
         }
     }
@@ -316,11 +364,14 @@ final class TrackedMessages {
      * @param endId an exclusive upper bound on the ids
      * @param bodies the queue's bodies
      */
-    static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies) {
+    static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies, int level) {
         SecondaryBodies secondary = bodies.secondary;
         TrackedMessages messages = new TrackedMessages();
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
+        boolean level7 = level >= CommandCodec.LEVEL_7;
+        List<String> consumers = level7 ? readConsumers(in) : List.of();
+        var usedConsumers = new TreeSet<String>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
         long previousId = 0;
         long previousSentAt = 0;
@@ -329,7 +380,7 @@ final class TrackedMessages {
                 throw in.malformed("more tracked messages than were sent");
             }
             long id = previousId + 1 + in.getVarint(0, endId - 2 - previousId, "distance of an id");
-            int flags = (int) in.getVarint(0, 2 * OWN_TIME_TO_LIVE - 1, "state of a message");
+            int flags = (int) in.getVarint(0, 2 * (level7 ? CONSUMER : OWN_TIME_TO_LIVE) - 1, "state of a message");
             if ((flags & 7) >= STATE_COUNT) {
                 throw in.malformed("a message in state " + (flags & 7));
             }
@@ -356,6 +407,12 @@ final class TrackedMessages {
             if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
                 message.until = in.getVarint(1, Long.MAX_VALUE, "end of a lease or delay");
             }
+            if ((flags & DIED_AT) != 0) {
+                if (!message.state.isDead()) {
+                    throw in.malformed("a dead-letter time in state " + message.state);
+                }
+                message.until = in.getVarint(1, Long.MAX_VALUE, "dead-letter time");
+            }
             if ((flags & EXPIRES) != 0) {
                 message.expires = in.getVarint(1, Long.MAX_VALUE, "expiry time");
             }
@@ -368,11 +425,21 @@ final class TrackedMessages {
             if ((flags & OWN_TIME_TO_LIVE) != 0) {
                 message.timeToLive = in.getVarint(0, Setting.TIME_TO_LIVE.max(), "time to live");
             }
+            if ((flags & CONSUMER) != 0) {
+                if (consumers.isEmpty()) {
+                    throw in.malformed("a consumer without a name");
+                }
+                message.consumer = consumers.get((int) in.getVarint(0, consumers.size() - 1L, "consumer"));
+                usedConsumers.add(message.consumer);
+            }
             messages.add(message);
             previousId = id;
         }
         if (used.size() < holders.size()) {
             throw in.malformed("a member without a lease");
+        }
+        if (usedConsumers.size() < consumers.size()) {
+            throw in.malformed("a consumer without a lease");
         }
         return messages;
     }
@@ -388,5 +455,18 @@ final class TrackedMessages {
             holders.add(holder);
         }
         return holders;
+    }
+
+    private static List<String> readConsumers(WireReader in) {
+        int count = in.getCount(0, Integer.MAX_VALUE, 2, "number of consumers");
+        var consumers = new ArrayList<String>(count);
+        for (int i = 0; i < count; i++) {
+            String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
+            if (!ConsumerName.isValid(name) || (i > 0 && name.compareTo(consumers.get(i - 1)) <= 0)) {
+                throw in.malformed("consumer name '" + name + "' not allowed here");
+            }
+            consumers.add(name);
+        }
+        return consumers;
     }
 }

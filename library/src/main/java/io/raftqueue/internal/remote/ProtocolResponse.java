@@ -62,7 +62,8 @@ public record ProtocolResponse(
         WireWriter out = new WireWriter((int) Math.min(size, Integer.MAX_VALUE / 2));
         out.putByte(version).putByte(level).putVarint(secret);
         server.write(out, version);
-        if (version > ClientRequest.VERSION_1) {
+        boolean extended = version > ClientRequest.VERSION_1;
+        if (extended) {
             out.putVarint(waitedMillis);
         }
         out.putString(statusLine).putVarint(queues.size());
@@ -71,7 +72,7 @@ public record ProtocolResponse(
             if (stats == null) {
                 out.putString(name);
             } else {
-                QueueStatsCodec.write(stats, out);
+                QueueStatsCodec.write(stats, extended, out);
             }
         });
         byte[] encoded = results.isEmpty()
@@ -90,18 +91,18 @@ public record ProtocolResponse(
         }
         out.putFlag(messages != null);
         if (messages != null) {
-            write(messages, out);
+            write(messages, extended, out);
         }
         return out.toByteArray();
     }
 
-    private static void write(QueueBackend.Messages messages, WireWriter out) {
+    private static void write(QueueBackend.Messages messages, boolean extended, WireWriter out) {
         out.putVarint(messages.queueUid())
                 .putVarint(messages.clusterTime())
                 .putVarint(messages.members().size());
         messages.members().forEach((member, name) -> out.putUuid(member).putString(name));
         out.putVarint(messages.messages().size());
-        messages.messages().forEach(message -> QueueStatsCodec.write(message, out));
+        messages.messages().forEach(message -> QueueStatsCodec.write(message, extended, out));
     }
 
     public static ProtocolResponse decode(byte[] bytes) {
@@ -113,11 +114,12 @@ public record ProtocolResponse(
         int level = in.getByte();
         long secret = in.getNumber("secret");
         ServerInfo server = ServerInfo.read(in, version);
-        long waitedMillis = version == ClientRequest.VERSION_1 ? 0 : in.getNumber("time waited");
+        boolean extended = version > ClientRequest.VERSION_1;
+        long waitedMillis = extended ? in.getNumber("time waited") : 0;
         String statusLine = in.getString(MAX_TEXT_LENGTH, "status");
         Map<String, @Nullable ReplicatedQueueStats> queues = new LinkedHashMap<>();
         for (int remaining = in.getCount(0, Integer.MAX_VALUE, 2, "number of queues"); remaining > 0; remaining--) {
-            ReplicatedQueueStats stats = in.getFlag() ? QueueStatsCodec.read(in) : null;
+            ReplicatedQueueStats stats = in.getFlag() ? QueueStatsCodec.read(in, extended) : null;
             queues.put(stats == null ? in.getString(Name.MAX_LENGTH, "queue name") : stats.name(), stats);
         }
         byte[] encoded = in.getBytes("results");
@@ -138,13 +140,13 @@ public record ProtocolResponse(
         for (int i = 0; i < count; i++) {
             bodies.add(new Body(in.getNumber("body queue"), in.getNumber("id of a body"), in.getBytes("body")));
         }
-        QueueBackend.Messages messages = in.getFlag() ? messages(in) : null;
+        QueueBackend.Messages messages = in.getFlag() ? messages(in, extended) : null;
         in.end();
         return new ProtocolResponse(
                 level, secret, server, waitedMillis, statusLine, queues, results, failures, bodies, messages);
     }
 
-    private static QueueBackend.Messages messages(WireReader in) {
+    private static QueueBackend.Messages messages(WireReader in, boolean extended) {
         long uid = in.getNumber("queue uid");
         long time = in.getNumber("cluster time");
         Map<UUID, String> members = new HashMap<>();
@@ -154,7 +156,7 @@ public record ProtocolResponse(
         int count = in.getCount(0, Integer.MAX_VALUE, 11, "number of messages");
         List<StoredMessage> messages = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            messages.add(QueueStatsCodec.readMessage(in));
+            messages.add(QueueStatsCodec.readMessage(in, extended));
         }
         return new QueueBackend.Messages(uid, messages, time, members);
     }

@@ -89,6 +89,11 @@ public interface QueueBackend extends AutoCloseable {
     @Nullable
     ReplicatedQueueStats queueStats(String queue);
 
+    /** Whether dead letters make this member refuse leases from the queue. False for a client. Never blocks. */
+    default boolean refusesLeases(ReplicatedQueueStats queue) {
+        return false;
+    }
+
     /** Returns the stats of all queues as applied here. Never blocks. */
     List<ReplicatedQueueStats> allQueueStats();
 

@@ -82,6 +82,10 @@ public final class ReplicaFacade {
         return core.stateWatcher.all();
     }
 
+    public boolean refusesLeases(String queue) {
+        return core.heap.refusesLeases(queue);
+    }
+
     public TakeLedger takeLedger() {
         return core.takes;
     }

@@ -23,7 +23,7 @@ class GoldenCommandsTest {
 
     private final GoldenBytes results = new GoldenBytes("/golden/results-v1.txt");
     /** The newest released level, to which nothing may be added. */
-    private static final int RELEASED_LEVEL = 5;
+    private static final int RELEASED_LEVEL = 6;
 
     private final GoldenBytes messages = new GoldenBytes("/golden/messages-v1.txt");
 
@@ -143,6 +143,17 @@ class GoldenCommandsTest {
         assertPinned("/golden/commands-v6.txt", batches);
     }
 
+    @Test
+    void level7CommandsKeepTheirBytes() {
+        Map<String, CommandBatch> batches = new TreeMap<>();
+        batches.put(
+                "lease-named",
+                batch(7, new ClientCommand(300, 7, 0, new DeliveryCommand.Lease("orders", 1, 0, 0, 5, "w1"))));
+        batches.put("make-ready", batch(7, new DeliveryCommand.MakeReady("orders", 300)));
+        batches.put("requeue-edited", batch(7, new DeliveryCommand.RequeueEdited("orders", 300, hi())));
+        assertPinned("/golden/commands-v7.txt", batches);
+    }
+
     /** The second release may have written such a batch: see {@link InterimLevels}. */
     @Test
     void interimLevelBatchIsReadAsLevel5() {
@@ -164,11 +175,14 @@ class GoldenCommandsTest {
     /** A new command or result must be pinned above, which also proves that it can be decoded. */
     @Test
     void everyCommandAndEveryResultIsPinned() {
-        assertThat(
-                        GoldenBytes.all("/golden/commands-v1.txt", "/golden/commands-v5.txt", "/golden/commands-v6.txt")
-                                .stream()
-                                .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
-                                .map(Object::getClass))
+        assertThat(GoldenBytes.all(
+                                "/golden/commands-v1.txt",
+                                "/golden/commands-v5.txt",
+                                "/golden/commands-v6.txt",
+                                "/golden/commands-v7.txt")
+                        .stream()
+                        .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
+                        .map(Object::getClass))
                 .contains(commands());
         assertThat(GoldenBytes.all("/golden/results-v1.txt").stream()
                         .flatMap(bytes -> ResultCodec.decode(bytes).stream())
@@ -183,7 +197,7 @@ class GoldenCommandsTest {
     @Test
     void releasedLevelsAreFrozen() {
         assertThat(Stream.of(CommandTag.values()).map(tag -> tag.level).filter(level -> level <= RELEASED_LEVEL))
-                .hasSize(21);
+                .hasSize(24);
         assertThat(Stream.of(Setting.values()).map(Setting::level).filter(level -> level <= RELEASED_LEVEL))
                 .hasSize(11);
     }

@@ -160,6 +160,26 @@ class GoldenSnapshotTest {
         assertPinned("v6", "clients", state);
     }
 
+    @Test
+    void level7StateKeepsItsBytes() {
+        QueueState state = new QueueState();
+        MessageBody body = message(5, 4_000);
+        apply(state, 7, 3, new Command.SendAll("q", List.of(body, body)));
+        apply(state, 7, 4, new DeliveryCommand.Lease("q", 2, 0, 0, 7, "w1"));
+        apply(
+                state,
+                7,
+                5,
+                new DeliveryCommand.Nack(
+                        "q",
+                        1,
+                        List.of(new DeliveryCommand.Delivery(1, 4)),
+                        DeliveryCommand.NackType.REJECT,
+                        -1,
+                        null));
+        assertPinned("v7", "failures", state);
+    }
+
     /** The second release wrote such snapshots right after a member joined. */
     @Test
     void interimLevelSnapshotRestoresMessagesAndResults() {

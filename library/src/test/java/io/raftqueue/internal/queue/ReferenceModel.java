@@ -40,7 +40,9 @@ final class ReferenceModel {
 
     static final class Message {
         final long id;
-        final MessageBody content;
+        MessageBody content;
+        long diedAt;
+        String consumer;
         long bodyQueue;
         long body;
         StoredState state = StoredState.READY;
@@ -105,6 +107,7 @@ final class ReferenceModel {
         long redelivered;
         long deadLettered;
         long expired;
+        long failed;
         long secondaryUid;
         long secondaryBodies;
 
@@ -130,6 +133,19 @@ final class ReferenceModel {
                                     .filter(other -> group.equals(other.content.group()))
                                     .noneMatch(other -> other.state == StoredState.LEASED
                                             || (other.id < message.id && !other.state.isDead())));
+        }
+
+        /** Returns the id of the message that this one waits for, or 0. */
+        long blockedBy(Message message) {
+            if (message.state != StoredState.READY || isAvailable(message)) {
+                return 0;
+            }
+            return in(state -> !state.isDead()).stream()
+                    .filter(other -> message.content.group().equals(other.content.group()))
+                    .min(Comparator.comparing((Message other) -> other.state != StoredState.LEASED)
+                            .thenComparing(other -> other.id))
+                    .orElseThrow()
+                    .id;
         }
 
         List<Message> ready() {
@@ -191,6 +207,7 @@ final class ReferenceModel {
                 long early = leased && bug == InjectedBug.LEASE_EXPIRES_EARLY ? 50 : 0;
                 boolean due = message.until > 0 && message.until <= time + early;
                 if (leased && due) {
+                    queue.failed++;
                     end(queue, message, true);
                 }
                 boolean expires = message.expires > 0 && message.expires <= time;
@@ -205,7 +222,7 @@ final class ReferenceModel {
         }
     }
 
-    private static void expire(ModelQueue queue, Message message) {
+    private void expire(ModelQueue queue, Message message) {
         if (queue.setting(Setting.KEEP_EXPIRED) == 1) {
             message.tracked = true;
             deadLetter(queue, message, StoredState.EXPIRED);
@@ -232,7 +249,8 @@ final class ReferenceModel {
         }
     }
 
-    private static void deadLetter(ModelQueue queue, Message message, StoredState reason) {
+    private void deadLetter(ModelQueue queue, Message message, StoredState reason) {
+        message.diedAt = time;
         message.state = reason;
         message.until = 0;
         message.receiptValid = false;
@@ -391,17 +409,12 @@ final class ReferenceModel {
                     .filter(message -> requeue.id() == 0 || message.id == requeue.id())
                     .limit(requeue.max())
                     .toList();
-            dead.forEach(message -> {
-                message.state = StoredState.READY;
-                message.deliveries = 0;
-                message.error = null;
-                message.errorBody = 0;
-                boolean hasOwnTtl = message.timeToLive >= 0 && bug != InjectedBug.REQUEUE_USES_DEFAULT_TTL;
-                long defaultValue = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
-                long ttl = hasOwnTtl ? message.timeToLive : defaultValue;
-                message.expires = ttl == 0 ? 0 : time + ttl;
-            });
+            dead.forEach(message -> requeue(queue, message));
             return new Result.Requeued(dead.size());
+        } else if (command instanceof DeliveryCommand.RequeueEdited edit) {
+            return requeueEdited(queue, edit);
+        } else if (command instanceof DeliveryCommand.MakeReady ready) {
+            return makeReady(queue, queue.messages.get(ready.id()));
         } else if (command instanceof DeliveryCommand.Delete delete) {
             Message message = queue.messages.get(delete.id());
             if (delete.onlyDead() && (message == null || !message.state.isDead())) {
@@ -427,6 +440,41 @@ final class ReferenceModel {
             return new Result.Done();
         }
         throw new IllegalArgumentException("the model has no rule for " + command);
+    }
+
+    private void requeue(ModelQueue queue, Message message) {
+        message.state = StoredState.READY;
+        message.deliveries = 0;
+        message.error = null;
+        message.errorBody = 0;
+        boolean hasOwnTtl = message.timeToLive >= 0 && bug != InjectedBug.REQUEUE_USES_DEFAULT_TTL;
+        long defaultValue = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
+        long ttl = hasOwnTtl ? message.timeToLive : defaultValue;
+        message.expires = ttl == 0 ? 0 : time + ttl;
+    }
+
+    private Result requeueEdited(ModelQueue queue, DeliveryCommand.RequeueEdited edit) {
+        Message message = queue.messages.get(edit.id());
+        if (message == null || !message.state.isDead()) {
+            return new Result.Requeued(0);
+        }
+        message.content = edit.message();
+        message.body = nextSecondaryBody(queue);
+        message.bodyQueue = queue.secondaryUid;
+        requeue(queue, message);
+        return new Result.Requeued(1);
+    }
+
+    private Result makeReady(ModelQueue queue, Message message) {
+        if (message == null || !(message.state == StoredState.LEASED || message.state == StoredState.DELAYED)) {
+            return new Result.Requeued(0);
+        }
+        if (message.state == StoredState.LEASED) {
+            message.receiptValid = false;
+            message.deliveries--;
+        }
+        end(queue, message, false);
+        return new Result.Requeued(1);
     }
 
     private static boolean expiresBeforeDelivery(long delay, long timeToLive) {
@@ -722,6 +770,7 @@ final class ReferenceModel {
             message.deliveries++;
             message.entry = index;
             message.receiptValid = true;
+            message.consumer = lease.consumer();
             message.tracked = true;
         }
         Message first = run.get(0);
@@ -775,6 +824,7 @@ final class ReferenceModel {
                             : gone.state == StoredState.READY || gone.state == StoredState.DELAYED);
         }
         message.receiptValid = false;
+        queue.failed += message.state == StoredState.LEASED && nack.nackType() != NackType.RELEASE ? 1 : 0;
         if (nack.error() != null && !message.purged) {
             message.error = nack.error();
             message.errorBody = nextSecondaryBody(queue);

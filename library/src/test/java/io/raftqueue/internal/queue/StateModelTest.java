@@ -134,6 +134,7 @@ class StateModelTest {
                     defaults.keysStayExpired() && keysStayExpired,
                     defaults.reportsRefusedPosition(),
                     defaults.fingerprintsTraceHeaders(),
+                    defaults.recordsFailures(),
                     new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken));
         }
     }
@@ -334,6 +335,9 @@ class StateModelTest {
                 ReferenceModel.Message plain = queue.messages.get(message.id());
                 assertThat(message.state()).isEqualTo(plain.state);
                 assertThat(message.until()).isEqualTo(plain.until);
+                assertThat(message.diedAt()).isEqualTo(plain.state.isDead() ? plain.diedAt : 0);
+                assertThat(message.blockedBy()).isEqualTo(queue.blockedBy(plain));
+                assertThat(message.consumer()).isEqualTo(plain.state == StoredState.LEASED ? plain.consumer : null);
                 assertThat(message.deliveries()).isEqualTo(plain.deliveries);
                 assertThat(message.holder() == null).isEqualTo(plain.deliveries == 0);
                 assertThat(bodies.get(List.of(message.bodyQueue(), message.body())))
@@ -366,7 +370,7 @@ class StateModelTest {
                     queue.bytes(),
                     head == null ? queue.nextId : head.id,
                     queue.nextId,
-                    head == null ? 0 : head.content.sentAtMillis(),
+                    ready.isEmpty() ? 0 : ready.get(0).content.sentAtMillis(),
                     queue.taken,
                     queue.purged,
                     queue.putBack,
@@ -380,7 +384,8 @@ class StateModelTest {
                             queue.redelivered,
                             queue.deadLettered,
                             queue.expired,
-                            head != null && head.tracked),
+                            head != null && head.tracked,
+                            queue.failed),
                     ReplicatedQueueStats.Settings.of(queue::setting));
         }
 
@@ -479,7 +484,8 @@ class StateModelTest {
                             1 + random.nextInt(4),
                             random.nextInt(3) * 10L,
                             random.nextInt(3) * 1_000L,
-                            random.nextInt(9));
+                            random.nextInt(9),
+                            index % 3 == 0 ? null : "consumer-" + index % 5);
                 case 18, 19, 20, 21 -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(queue));
                 case 22, 23, 24 -> nack(queue);
                 case 25 -> new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), random.nextInt(3_001) - 1);
@@ -487,6 +493,8 @@ class StateModelTest {
                 case 27 -> new DeliveryCommand.Delete(queue, anyId(queue), random.nextBoolean());
                 case 28 -> random.nextInt(4) == 0 ? new DeliveryCommand.PurgeDead(queue) : rewrite(queue);
                 case 29 -> new DeliveryCommand.PassTime(queue);
+                case 39 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
+                case 49 -> new DeliveryCommand.RequeueEdited(queue, anyDeadId(queue), message());
                 case 30, 31, 32, 33 -> new Command.SendAll(queue, List.of(message(), message(), message()));
                 default -> new Command.Send(queue, message());
             };
@@ -526,6 +534,12 @@ class StateModelTest {
         private long uid(String name) {
             ReferenceModel.ModelQueue queue = model.queues.get(name);
             return queue == null || random.nextInt(20) == 0 ? 1 + random.nextInt(9) : queue.uid;
+        }
+
+        private long anyDeadId(String name) {
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            List<ReferenceModel.Message> dead = queue == null ? List.of() : queue.in(StoredState::isDead);
+            return dead.isEmpty() ? anyId(name) : dead.get(random.nextInt(dead.size())).id;
         }
 
         private long anyId(String name) {

@@ -74,6 +74,7 @@ final class StateScript implements Changes {
             case "figures" -> figures(arguments.get(0));
             case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
+            case "details" -> details(arguments.get(0));
             case "at" -> {
                 timeOffset = Long.parseLong(arguments.get(0)) * 1_000 - 1_000 * (index + 1);
                 yield "ok";
@@ -164,7 +165,8 @@ final class StateScript implements Changes {
                         words.length > 2 ? Integer.parseInt(words[2]) : 1,
                         0,
                         words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
-                        7);
+                        7,
+                        words.length > 4 ? words[4] : null);
             case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words[2]));
             case "nack" -> nack(words, DeliveryCommand.NackType.RETRY);
             case "release" -> nack(words, DeliveryCommand.NackType.RELEASE);
@@ -179,6 +181,10 @@ final class StateScript implements Changes {
                 words.length > 2
                         ? new DeliveryCommand.Requeue(queue, Long.parseLong(words[2]), 1)
                         : new DeliveryCommand.Requeue(queue, 0, 1_000);
+            case "edit" ->
+                new DeliveryCommand.RequeueEdited(
+                        queue, Long.parseLong(words[2]), sending(words[3]).message());
+            case "ready" -> new DeliveryCommand.MakeReady(queue, Long.parseLong(words[2]));
             case "remove" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]));
             case "removedead" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]), true);
             case "purgedead" -> new DeliveryCommand.PurgeDead(queue);
@@ -341,6 +347,15 @@ final class StateScript implements Changes {
                         + (message.errorQueue() == 0
                                 ? ""
                                 : " " + bodies.get(bodyName(message.errorQueue(), message.errorBody())))));
+    }
+
+    private String details(String queue) {
+        return state.stats(queue).deliveries().failed() + " failed; "
+                + orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
+                        .map(message -> message.id()
+                                + (message.consumer() == null ? "" : " held by " + message.consumer())
+                                + (message.blockedBy() == 0 ? "" : " waits for " + message.blockedBy())
+                                + (message.diedAt() == 0 ? "" : " died at " + message.diedAt() / 1_000)));
     }
 
     private String members(List<String> names) {

@@ -11,7 +11,9 @@ import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,8 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
  * have their own TTL or are dead-lettered on expiry) and for more idempotency keys. A node whose heap they filled would
- * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. It
- * rejects all leases when there are many dead letters, because a leased message may become one.
+ * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. When
+ * there are many dead letters, it rejects leases from the queues that hold them, because a leased message may become one.
  *
  * <p>In-flight requests count together with the state, because they are about to become part of it.
  */
@@ -47,6 +49,9 @@ public final class HeapCapacity implements AutoCloseable {
     private volatile long dead;
     private volatile long keys;
 
+    /** The queues from which nothing is leased because of dead letters. */
+    private volatile Set<String> stoppedQueues = Set.of();
+
     public HeapCapacity(HeapBudget budget) {
         this.limits = budget.limits();
         this.state = budget.share();
@@ -71,9 +76,33 @@ public final class HeapCapacity implements AutoCloseable {
         tracked = now.trackedCount();
         dead = now.deadLetterCount();
         keys = now.recordCount();
+        stoppedQueues = findStoppedQueues(now);
         state.add(tracked * MESSAGE_BYTES + now.groupCount() * GROUP_BYTES + keys * KEY_BYTES - state.used());
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
+    }
+
+    /**
+     * Beyond the limit on dead letters, stops the queues that hold more than an eighth of that limit. Many queues below
+     * that share could still fill the heap, so at one and a half times the limit it stops every queue with a dead
+     * letter. A queue without any keeps working, within {@link MemoryLimits#stateForLeases}.
+     */
+    private Set<String> findStoppedQueues(QueueState now) {
+        long limit = limits.deadLetters();
+        long used = dead * MESSAGE_BYTES;
+        if (used <= limit) {
+            return Set.of();
+        }
+        long allowed = used > limit + limit / 2 ? 0 : limit / 8;
+        return now.allStats().stream()
+                .filter(queue -> queue.deliveries().dead() * MESSAGE_BYTES > allowed)
+                .map(ReplicatedQueueStats::name)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Whether leases from this queue are rejected because of dead letters. Thread-safe. */
+    public boolean refusesLeases(String queue) {
+        return stoppedQueues.contains(queue);
     }
 
     /**
@@ -90,10 +119,10 @@ public final class HeapCapacity implements AutoCloseable {
                 ? limits.stateForLeases()
                 : limits.stateForSends();
         boolean full = addedBytes > 0 && state.used() + inFlight.used() + addedBytes > limit;
-        if (leases && dead * MESSAGE_BYTES > limits.deadLetters()) {
+        if (leases && refusesLeases(command.queue())) {
             return leaseRejection(
                     dead + " dead letters take a quarter of this node's heap, and each message that is leased"
-                            + " may become one; requeue or delete some");
+                            + " may become one; requeue or delete some of queue " + command.queue());
         } else if (leases && full) {
             return leaseRejection(
                     tracked + " messages that are leased, delayed, dead, in a group or have a time to live, and "

@@ -307,6 +307,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
+    public boolean refusesLeases(ReplicatedQueueStats queue) {
+        return core.refusesLeases(queue.name());
+    }
+
+    @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         return read(() -> core.messages(queue, states, fromId, limit));
     }

@@ -102,6 +102,36 @@ class HeapCapacityTest {
         assertThat(isRejected(lease())).isFalse();
     }
 
+    @Test
+    void deadLettersOfOneQueueDoNotStopTheOthers() {
+        deadLetter("few", 10);
+        deadLetter("q", 501);
+        apply(new Command.Send("none", PLAIN));
+        assertThat(isRejected(lease())).isTrue();
+        assertThat(isRejected(new DeliveryCommand.Lease("few", 1, 0, 0, 7))).isFalse();
+        assertThat(isRejected(new DeliveryCommand.Lease("none", 1, 0, 0, 7))).isFalse();
+    }
+
+    @Test
+    void deadLettersSpreadOverManyQueuesAreBoundedToo() {
+        int queues = 0;
+        do {
+            deadLetter("q" + queues++, 50);
+        } while (!isRejected(new DeliveryCommand.Lease("q0", 1, 0, 0, 7)) && queues < 100);
+        assertThat(state.deadLetterCount()).isEqualTo(800);
+        apply(new Command.Send("none", PLAIN));
+        assertThat(isRejected(new DeliveryCommand.Lease("none", 1, 0, 0, 7))).isFalse();
+    }
+
+    private void deadLetter(String queue, int count) {
+        apply(new Command.SendAll(queue, Collections.nCopies(count, PLAIN)));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, count, 0, 0, 7));
+        List<DeliveryCommand.Delivery> all = LongStream.rangeClosed(1, count)
+                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
+                .toList();
+        apply(new DeliveryCommand.Nack(queue, leased.queueUid(), all, DeliveryCommand.NackType.REJECT, -1, null));
+    }
+
     /** Each queue allows a hundred thousand leases, and a worker may never acknowledge any. */
     @Test
     void leasesAreBoundedByHeapExceptRedeliveries() {
