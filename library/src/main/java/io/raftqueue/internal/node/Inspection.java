@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the payload type
  */
 final class Inspection<T> {
+    /** Small, because a lookup blocks the Raft thread, and a visitor may use only the start of a page. */
+    private static final int SCAN_PAGE_SIZE = 1_024;
+
     private final ReplicatedQueue<T> queue;
     private final QueueBackend backend;
 
@@ -57,6 +61,24 @@ final class Inspection<T> {
             end = Math.min(end, current == null ? 0 : current.nextId()); // terminate even if sends continue
         }
         return results.all();
+    }
+
+    /** Like {@link #messages}, but holds one payload at a time. Returns false if the visitor ended the scan. */
+    boolean scan(Set<MessageState> states, long fromId, Predicate<MessageStatus<T>> visitor) {
+        Set<StoredState> wanted = toStoredStates(states);
+        long from = fromId;
+        QueueBackend.Messages found;
+        do {
+            found = Calls.await(backend.messages(queue.name(), wanted, from, SCAN_PAGE_SIZE));
+            for (StoredMessage message : found.messages()) {
+                StoredBody current = StoredBody.read(backend, queue.name(), found.queueUid(), wanted, message);
+                if (current != null && !visitor.test(status(found, current.message(), current.body()))) {
+                    return false;
+                }
+                from = message.id() + 1;
+            }
+        } while (found.messages().size() == SCAN_PAGE_SIZE);
+        return true;
     }
 
     private MessageStatus<T> status(QueueBackend.Messages found, StoredMessage message, MessageBody body) {

@@ -6,12 +6,15 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.async.Calls;
+import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -81,6 +84,39 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
                             + e.getMessage(),
                     e);
         }
+    }
+
+    long requeueAll(List<Long> ids) {
+        return submitAll(ids, "requeued", id -> new DeliveryCommand.Requeue(queue.name(), id, 1));
+    }
+
+    long deleteAll(List<Long> ids) {
+        return node.stateMachineValidates()
+                ? submitAll(ids, "deleted", id -> new DeliveryCommand.Delete(queue.name(), id, true))
+                : ids.stream().filter(this::delete).count();
+    }
+
+    /** Submits a batch of commands before it waits for any, so that they share log entries and fsyncs. */
+    private long submitAll(List<Long> ids, String verb, LongFunction<Command> command) {
+        queue.checkOpen();
+        long count = 0;
+        for (int from = 0; from < ids.size(); from += DeliveryCommand.MAX_DEAD_LETTERS) {
+            List<CompletableFuture<Result>> results =
+                    ids.subList(from, Math.min(ids.size(), from + DeliveryCommand.MAX_DEAD_LETTERS)).stream()
+                            .map(id -> queue.submit(command.apply(id)))
+                            .toList();
+            for (CompletableFuture<Result> result : results) {
+                count += nextBatch(count, verb, () -> affected(Calls.await(result)));
+            }
+        }
+        return count;
+    }
+
+    private static int affected(Result result) {
+        if (result instanceof Result.Requeued requeued) {
+            return requeued.count();
+        }
+        return result instanceof Result.Deleted deleted && deleted.existed() ? 1 : 0;
     }
 
     private long purgeNext() {

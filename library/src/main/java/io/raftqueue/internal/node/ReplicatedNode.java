@@ -4,6 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.KeyReusedException;
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeListener;
@@ -56,12 +58,14 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -181,6 +185,28 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     @Override
     public @Nullable NodeTls tls() {
         return member == null ? null : member.tls();
+    }
+
+    @Override
+    public <T> boolean scan(
+            RaftQueue<T> queue, Set<MessageState> states, long fromId, Predicate<MessageStatus<T>> visitor) {
+        return new Inspection<>((ReplicatedQueue<T>) queue, backend).scan(states, fromId, visitor);
+    }
+
+    @Override
+    public long nextMessageId(String queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue);
+        return stats == null ? 1 : stats.nextId();
+    }
+
+    @Override
+    public long requeueDeadLetters(RaftQueue<?> queue, List<Long> ids) {
+        return new ReplicatedDeadLetters<>((ReplicatedQueue<?>) queue, this).requeueAll(ids);
+    }
+
+    @Override
+    public long deleteDeadLetters(RaftQueue<?> queue, List<Long> ids) {
+        return new ReplicatedDeadLetters<>((ReplicatedQueue<?>) queue, this).deleteAll(ids);
     }
 
     @Override

@@ -310,7 +310,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 memory::take);
     }
 
-    private static String status(MessageStatus<?> message) {
+    static String status(MessageStatus<?> message) {
         return ",\"state\":\"" + name(message.state()) + "\""
                 + (message.deliveryCount() == 0 ? "" : ",\"deliveryCount\":" + message.deliveryCount())
                 + field("member", message.heldBy())

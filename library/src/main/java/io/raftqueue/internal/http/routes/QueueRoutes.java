@@ -71,6 +71,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         routes.read("/queues/{}/messages", Permission.onQueueInPath(BROWSE), this::browse);
         routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(ADMIN), this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
+        new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);
     }
 
     static String name(Call call) {

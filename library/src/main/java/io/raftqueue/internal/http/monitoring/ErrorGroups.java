@@ -1,0 +1,71 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.MessageStatus;
+import io.raftqueue.internal.http.json.Json;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Counts messages by the {@link ErrorPattern} of their errors, in bounded memory. Not thread-safe. */
+public final class ErrorGroups {
+    private static final int MAX_GROUPS = 200;
+
+    private final Map<String, Group> groups = new LinkedHashMap<>();
+
+    private static final class Group {
+        final ErrorPattern pattern;
+        final String example;
+        final long exampleId;
+        long count;
+
+        @Nullable
+        Instant first;
+
+        @Nullable
+        Instant last;
+
+        Group(ErrorPattern pattern, String example, long exampleId) {
+            this.pattern = pattern;
+            this.example = example;
+            this.exampleId = exampleId;
+        }
+
+        void add(@Nullable Instant diedAt) {
+            count++;
+            if (diedAt != null) {
+                first = first == null || diedAt.isBefore(first) ? diedAt : first;
+                last = last == null || diedAt.isAfter(last) ? diedAt : last;
+            }
+        }
+
+        String json() {
+            return "{\"id\":\"" + pattern.id() + "\",\"pattern\":" + Json.quote(pattern.text()) + ",\"count\":" + count
+                    + ",\"example\":" + Json.quote(example) + ",\"exampleId\":\"" + exampleId + "\""
+                    + (first == null ? "" : ",\"firstDiedAt\":\"" + first + "\",\"lastDiedAt\":\"" + last + "\"") + "}";
+        }
+    }
+
+    /** Counts a message, unless it has no error. Returns whether there is room for another kind of error. */
+    public boolean add(MessageStatus<?> message) {
+        String error = message.error();
+        if (error != null) {
+            ErrorPattern pattern = ErrorPattern.of(error);
+            groups.computeIfAbsent(
+                            pattern.id(),
+                            id -> new Group(pattern, error, message.message().id()))
+                    .add(null);
+        }
+        return groups.size() < MAX_GROUPS;
+    }
+
+    /** Returns a JSON array of the groups, the largest first. */
+    public String json() {
+        return groups.values().stream()
+                .sorted(Comparator.<Group>comparingLong(group -> group.count).reversed())
+                .map(Group::json)
+                .collect(Collectors.joining(",", "[", "]"));
+    }
+}

@@ -1,0 +1,142 @@
+package io.raftqueue.internal.http.routes;
+
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * One request's part of a scan through a queue, in id order. It is bounded by a number of messages and by half of the
+ * request's timeout, and the response has a cursor for the next part. The server keeps nothing between requests, so a
+ * client stops a scan by not continuing it, and can continue on another node.
+ *
+ * <p>The cursor also holds the id at which the queue ended when the scan started. Otherwise a scan that is slower than
+ * the producers would never end.
+ */
+final class MessageScan {
+    static final String CURSOR = "cursor";
+    static final String SCAN = "scan";
+
+    private static final int DEFAULT_MESSAGES = 20_000;
+    private static final int MAX_MESSAGES = 10_000_000;
+    private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final Pattern CURSOR_FORMAT = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})");
+    private static final long MAX_ID = 999_999_999_999_999_999L;
+
+    private final RaftNode node;
+    private final RaftQueue<EncodedMessage> queue;
+    private final Set<MessageState> states;
+    private final int maxMessages;
+    private final long deadlineNanos;
+
+    // Only one slice runs at a time, and the futures between slices order the accesses.
+    private long from;
+    private long end = MAX_ID;
+    private long scanned;
+    private long total;
+    private boolean started;
+    private boolean satisfied;
+    private volatile boolean cancelled;
+
+    MessageScan(Call call, RaftNode node, RaftQueue<EncodedMessage> queue, Set<MessageState> states, Duration timeout) {
+        this.node = node;
+        this.queue = queue;
+        this.states = states;
+        this.maxMessages = call.uri().number(SCAN, 1, MAX_MESSAGES, DEFAULT_MESSAGES);
+        this.deadlineNanos = System.nanoTime() + timeout.toNanos() / 2;
+        String cursor = call.uri().parameter(CURSOR);
+        if (cursor != null) {
+            Matcher parts = CURSOR_FORMAT.matcher(cursor);
+            if (!parts.matches()) {
+                throw Problem.MALFORMED.reject(
+                        "cursor is " + Uri.abbreviate(cursor) + ": it must be the cursor of the previous response");
+            }
+            from = Long.parseLong(parts.group(1));
+            end = Long.parseLong(parts.group(2));
+        }
+    }
+
+    /** Passes messages to the visitor until it returns false or a bound is reached. */
+    CompletableFuture<Void> run(Call call, ScanThrottle throttle, Predicate<MessageStatus<EncodedMessage>> visitor) {
+        call.onDisconnect(false, () -> cancelled = true);
+        call.onShutdown(() -> cancelled = true);
+        call.onAbandon(() -> cancelled = true);
+        var done = new CompletableFuture<Void>();
+        schedule(throttle, visitor, done);
+        return done;
+    }
+
+    private void schedule(
+            ScanThrottle throttle, Predicate<MessageStatus<EncodedMessage>> visitor, CompletableFuture<Void> done) {
+        var unused = throttle.run(() -> slice(visitor)).whenComplete((more, failure) -> {
+            if (failure != null) {
+                done.completeExceptionally(failure);
+            } else if (more) {
+                schedule(throttle, visitor, done);
+            } else {
+                done.complete(null);
+            }
+        });
+    }
+
+    /** Returns whether this request has more to do. */
+    private boolean slice(Predicate<MessageStatus<EncodedMessage>> visitor) {
+        if (cancelled) {
+            return false;
+        }
+        if (!started) {
+            start();
+        }
+        long sliceEnd = System.nanoTime() + SLICE_NANOS;
+        boolean exhausted = NodeInternals.of(node).scan(queue, states, from, message -> {
+            long id = message.message().id();
+            from = id + 1;
+            if (id < end) {
+                scanned++;
+                satisfied = !visitor.test(message) || scanned == maxMessages;
+            }
+            return from < end && !satisfied && System.nanoTime() - sliceEnd < 0;
+        });
+        if (exhausted) {
+            from = end;
+        }
+        return from < end && !satisfied && System.nanoTime() - deadlineNanos < 0;
+    }
+
+    private void start() {
+        started = true;
+        var unused = queue.size(); // a read barrier: the scan sees everything that was acknowledged before it
+        QueueStats stats = node.queueStats(queue.name());
+        if (stats == null) {
+            throw QueueRoutes.noSuchQueue(queue.name());
+        }
+        end = Math.min(end, NodeInternals.of(node).nextMessageId(queue.name()));
+        for (MessageState state : states) {
+            total += switch (state) {
+                case READY -> stats.depth();
+                case LEASED -> stats.leased();
+                case DELAYED -> stats.delayed();
+                case DEAD -> stats.dead();
+            };
+        }
+    }
+
+    /** Returns the JSON fields that report the progress, each preceded by a comma. */
+    String progressJson() {
+        return ",\"scanned\":" + scanned + ",\"total\":" + total
+                + (from < end ? ",\"cursor\":\"" + from + "-" + end + "\"" : "");
+    }
+}

@@ -1,0 +1,186 @@
+package io.raftqueue.internal.http.routes;
+
+import static io.raftqueue.internal.access.ClientRole.ADMIN;
+import static io.raftqueue.internal.access.ClientRole.BROWSE;
+
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.ResponseBuffer;
+import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.PayloadMode;
+import io.raftqueue.internal.http.monitoring.ErrorGroups;
+import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ToLongBiFunction;
+import java.util.stream.Stream;
+
+/** The routes that find messages by id or content, group them by error, and act on a selection of dead letters. */
+record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
+    private static final Set<MessageState> ALL = Set.of(MessageState.values());
+    private static final Set<MessageState> DEAD = Set.of(MessageState.DEAD);
+    private static final int MAX_MATCHES = 100;
+    private static final int MAX_CHANGES = 5_000;
+
+    void addTo(RestRoutes routes) {
+        NodeInternals internals = NodeInternals.of(node);
+        routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(BROWSE), this::get);
+        routes.read("/queues/{}/messages:search", Permission.onQueueInPath(BROWSE), this::search);
+        routes.read("/queues/{}/errors", Permission.onQueueInPath(BROWSE), this::errors);
+        routes.on(
+                "POST",
+                "/queues/{}/dead-letters:requeue",
+                Permission.onQueueInPath(ADMIN),
+                call -> change(call, "requeued", internals::requeueDeadLetters));
+        routes.on(
+                "POST",
+                "/queues/{}/dead-letters:delete",
+                Permission.onQueueInPath(ADMIN),
+                call -> change(call, "deleted", internals::deleteDeadLetters));
+    }
+
+    private CompletableFuture<Response> get(Call call) {
+        Duration timeout = TimeParameters.timeout(call, PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
+        long id = Uri.id("id", call.uri().path().get(3));
+        return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
+            List<MessageStatus<EncodedMessage>> found = queue.inspect(ALL, id, 1);
+            if (found.isEmpty() || found.get(0).message().id() != id) {
+                throw node.queueStats(queue.name()) == null
+                        ? QueueRoutes.noSuchQueue(queue.name())
+                        : Problem.NOT_FOUND.reject("there is no message " + id + " in queue " + queue.name()
+                                + ": it was consumed, was deleted, expired, or was never sent");
+            }
+            var out = new ResponseBuffer(call.responseMemory()::take);
+            write(out, found.get(0), mode);
+            return finish(out, "\n");
+        });
+    }
+
+    private static void write(ResponseBuffer out, MessageStatus<EncodedMessage> message, PayloadMode mode) {
+        out.write('{');
+        MessageJson.append(out, message.message().payload(), mode, DeliveryRoutes.status(message));
+    }
+
+    private static Response finish(ResponseBuffer out, String end) {
+        out.write(end);
+        return Response.json(out).with("Cache-Control", "no-store");
+    }
+
+    private CompletableFuture<Response> search(Call call) {
+        Duration timeout = TimeParameters.timeout(
+                call,
+                "key",
+                "group",
+                "header",
+                "text",
+                "error",
+                "state",
+                "limit",
+                MessageScan.CURSOR,
+                MessageScan.SCAN,
+                PayloadMode.PARAMETER);
+        PayloadMode mode = PayloadMode.of(call.uri());
+        MessageFilter filter = MessageFilter.of(call.uri());
+        var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
+        MessageScan scan = scan(call, states(call, ALL), timeout);
+        return scan.run(call, throttle, message -> !filter.matches(message) || matches.add(message))
+                .thenApply(unused -> finish(matches.out, "]" + scan.progressJson() + "}\n"));
+    }
+
+    /** Writes matches as they are found, so that only the response holds their payloads. */
+    private static final class Matches {
+        final ResponseBuffer out;
+        private final int limit;
+        private final PayloadMode mode;
+        private int count;
+        private long bytes;
+
+        Matches(Call call, int limit, PayloadMode mode) {
+            this.out = new ResponseBuffer(call.responseMemory()::take);
+            this.limit = limit;
+            this.mode = mode;
+            out.write("{\"messages\":[");
+        }
+
+        /** Returns whether the response has room for more. */
+        boolean add(MessageStatus<EncodedMessage> message) {
+            if (count++ > 0) {
+                out.write(',');
+            }
+            write(out, message, mode);
+            bytes += message.message().payload().payload().length;
+            return count < limit && bytes < QueueRoutes.MAX_RESPONSE_BYTES;
+        }
+    }
+
+    private CompletableFuture<Response> errors(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "state", MessageScan.CURSOR, MessageScan.SCAN);
+        var groups = new ErrorGroups();
+        MessageScan scan = scan(call, states(call, DEAD), timeout);
+        return scan.run(call, throttle, groups::add)
+                .thenApply(unused -> Response.json(200, "{\"errors\":" + groups.json() + scan.progressJson() + "}")
+                        .with("Cache-Control", "no-store"));
+    }
+
+    /** Safe to repeat: a message that is no longer a dead letter is skipped. */
+    private CompletableFuture<Response> change(
+            Call call, String verb, ToLongBiFunction<RaftQueue<?>, List<Long>> action) {
+        Duration timeout = TimeParameters.timeout(call, "ids", "error", MessageScan.CURSOR, MessageScan.SCAN);
+        Unsupported.rejectBody(call);
+        MessageFilter filter = MessageFilter.of(call.uri());
+        String listed = call.uri().parameter("ids");
+        if ((listed == null) == (filter.error() == null)) {
+            throw Problem.MALFORMED.reject("specify the dead letters: either ?ids=12,17, or ?error= with an id from "
+                    + "GET /queues/NAME/errors");
+        }
+        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        if (listed != null) {
+            List<Long> ids = Stream.of(listed.split(",", -1))
+                    .map(id -> Uri.id("an element of ids", id))
+                    .distinct()
+                    .toList();
+            return queues.runBlocking(queue, timeout, timed -> {
+                long changed = action.applyAsLong(timed, ids);
+                if (changed == 0 && node.queueStats(queue.name()) == null) {
+                    throw QueueRoutes.noSuchQueue(queue.name());
+                }
+                return Response.json(200, "{\"" + verb + "\":" + changed + "}");
+            });
+        }
+        var ids = new ArrayList<Long>();
+        MessageScan scan = scan(call, DEAD, timeout);
+        return scan.run(call, throttle, message -> {
+                    if (filter.matches(message)) {
+                        ids.add(message.message().id());
+                    }
+                    return ids.size() < MAX_CHANGES;
+                })
+                .thenCompose(unused -> queues.runBlocking(
+                        queue,
+                        timeout.dividedBy(2),
+                        timed -> Response.json(
+                                200,
+                                "{\"" + verb + "\":" + action.applyAsLong(timed, ids) + scan.progressJson() + "}")));
+    }
+
+    private static Set<MessageState> states(Call call, Set<MessageState> defaults) {
+        return call.uri().parameter("state") == null ? EnumSet.copyOf(defaults) : DeliveryRoutes.states(call);
+    }
+
+    private MessageScan scan(Call call, Set<MessageState> states, Duration timeout) {
+        return new MessageScan(call, node, queues.queue(call, timeout), states, timeout);
+    }
+}
