@@ -4,12 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
  * Limits all scans of a server together to a fifth of one thread's time, so that they leave the processors, the disk
  * and the Raft thread to producers and consumers. Slices run one at a time, in order, and each is followed by a pause
- * in proportion to its duration. No thread is held during a pause. Thread-safe.
+ * in proportion to its duration. However many scans there are, they hold one thread. Thread-safe.
  */
 final class ScanThrottle {
     private static final int PAUSE_FACTOR = 4;
@@ -19,22 +20,32 @@ final class ScanThrottle {
 
     private final Executor blocking;
 
-    /** Completes when the next slice may start. Never fails. */
+    /** Completes when the last slice has ended. Never fails. */
     @GuardedBy("this")
     private CompletableFuture<?> turn = CompletableFuture.completedFuture(true);
+
+    private volatile long dueNanos = System.nanoTime();
 
     ScanThrottle(Executor blocking) {
         this.blocking = blocking;
     }
 
     synchronized <T> CompletableFuture<T> run(Supplier<T> slice) {
-        CompletableFuture<Long> started = turn.thenApplyAsync(unused -> System.nanoTime(), blocking);
-        CompletableFuture<T> result = started.thenApplyAsync(unused -> slice.get(), blocking);
-        turn = result.handle((value, failure) -> System.nanoTime())
-                .thenCombine(started, (end, start) -> Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (end - start)))
-                .thenCompose(
-                        pause -> new CompletableFuture<Boolean>().completeOnTimeout(true, pause, TimeUnit.NANOSECONDS))
-                .exceptionally(closed -> true);
+        CompletableFuture<T> result = turn.thenApplyAsync(unused -> runWhenDue(slice), blocking);
+        turn = result.handle((value, failure) -> true);
         return result;
+    }
+
+    private <T> T runWhenDue(Supplier<T> slice) {
+        while (dueNanos - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(dueNanos - System.nanoTime());
+        }
+        long start = System.nanoTime();
+        try {
+            return slice.get();
+        } finally {
+            long end = System.nanoTime();
+            dueNanos = end + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (end - start));
+        }
     }
 }
