@@ -222,7 +222,8 @@ final class Discovery {
             cluster.setJoinProblem(
                     "cluster " + ClusterIdentity.shortId(response.clusterId())
                             + ", to which this node belongs, has no leader: start its members, each with "
-                            + "its own directory; to start a new cluster, stop them all",
+                            + "its own directory; if a majority of the directories is lost, stop all nodes and run "
+                            + "\"queue recover\" on a surviving one; to start a new cluster, stop them all",
                     now);
         }
     }
@@ -250,7 +251,10 @@ final class Discovery {
         boolean same = missing.incarnation().equals(incarnation);
         String remedy = "start " + missing.id() + " with its own directory, or with a copy of it";
         if (peerClusterId == null) {
-            return same ? null : " has no data, and waits for a majority of the others: start them, or " + remedy;
+            return same
+                    ? null
+                    : " has no data, and waits for a majority of the others: start them, or " + remedy
+                            + " (if a majority of the directories is lost, see \"queue recover\")";
         }
         if (!peerClusterId.equals(cluster.id())) {
             return " is in cluster " + ClusterIdentity.shortId(peerClusterId) + ", not in "

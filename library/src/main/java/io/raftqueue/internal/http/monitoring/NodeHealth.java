@@ -62,7 +62,22 @@ final class NodeHealth {
         int majority = voters.size() / 2 + 1;
         boolean several = unreachable.contains(",");
         String unreachableText = unreachable + (several ? " are" : " is") + " unreachable";
-        if (status.leaderId() == null) {
+        List<String> emptied = voters.stream()
+                .filter(member -> isNotReadyBecause(member.id() + " at " + member.raftAddress() + " has no data"))
+                .map(MemberStatus::id)
+                .sorted()
+                .toList();
+        if (status.leaderId() == null && voters.isEmpty()) {
+            addNoCluster();
+        } else if (status.leaderId() == null && voters.size() - emptied.size() < majority) {
+            add(
+                    "majority-lost",
+                    true,
+                    String.join(", ", emptied) + (emptied.size() == 1 ? " has lost its" : " have lost their")
+                            + " data: the cluster cannot elect a leader, and sends and receives are blocked",
+                    "If the old directories still exist, restart the nodes with them. Otherwise "
+                            + recovery("a surviving directory, such as that of " + status.id()));
+        } else if (status.leaderId() == null) {
             add(
                     "no-leader",
                     true,
@@ -70,7 +85,8 @@ final class NodeHealth {
                             + (unreachable.isEmpty() ? "" : ", and " + unreachableText),
                     up < majority
                             ? "Start " + (several ? "them" : "it") + " again: " + majority + " of the " + voters.size()
-                                    + " nodes must be up. No data is lost."
+                                    + " nodes must be up, each with its own data directory. If a majority of the "
+                                    + "directories is lost, " + recovery("a surviving one")
                             : "An election takes about a second. If this persists, check the network "
                                     + "between the nodes, and their disks.");
         } else if (!status.ready()) {
@@ -99,6 +115,34 @@ final class NodeHealth {
                         "It catches up automatically. If the lag grows, its disk or network is too slow.");
             }
         }
+    }
+
+    /** A node with an empty directory knows no members. It may be new, or may have lost its disk. */
+    private void addNoCluster() {
+        if (isNotReadyBecause("to which this node belongs, has no leader")) {
+            add(
+                    "no-leader",
+                    true,
+                    status.id() + " has no data, and its cluster has no leader: sends and receives are blocked",
+                    "Start the other nodes with their own data directories. If a majority of the directories is lost, "
+                            + recovery("a surviving one"));
+        } else {
+            add(
+                    "no-leader",
+                    true,
+                    status.id() + " has no data and is not ready: " + String.join("; ", status.notReady()),
+                    "Start the other nodes, or add this one to a cluster. If a majority of an existing cluster's "
+                            + "directories is lost, " + recovery("a surviving one"));
+        }
+    }
+
+    private static String recovery(String directory) {
+        return "stop all nodes, run \"queue recover DIR\" on " + directory + ", start that node, and then start the "
+                + "others with empty directories. Writes that had not reached that directory are lost.";
+    }
+
+    private boolean isNotReadyBecause(String text) {
+        return status.notReady().stream().anyMatch(reason -> reason.contains(text));
     }
 
     private void checkDisk() {
