@@ -107,6 +107,11 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
+    public void awaitReturns(long nanos) {
+        node.consumers.awaitReturns(queue.name(), nanos);
+    }
+
+    @Override
     public Deliveries<T> asBatch(List<LeasedDelivery<T>> deliveries) {
         return new Batch(downcast(deliveries));
     }

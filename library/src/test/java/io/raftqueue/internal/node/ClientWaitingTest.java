@@ -111,6 +111,30 @@ class ClientWaitingTest {
     }
 
     @Test
+    void closedWorkerHasReturnedTheMessagesOfItsCancelledWait() {
+        var leased = new CompletableFuture<Void>();
+        var closed = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            if (is(AWAIT_LEASE, request)) {
+                leased.complete(null);
+                closed.join();
+            }
+            return response;
+        };
+        Worker worker = orders.subscribe(4, delivery -> {});
+        awaitWaitingOnTheNode();
+        fixture.queue().send("a");
+        leased.join();
+
+        worker.close();
+        long stillLeased = fixture.node.queueStats("orders").leased();
+        closed.complete(null);
+
+        assertThat(stillLeased).isZero();
+    }
+
+    @Test
     void deadClientCannotUseUpALowDeliveryLimit() {
         fixture.queue().configure(settings -> settings.maxDeliveries(1));
         var leasedAtResponse = new CompletableFuture<Long>();

@@ -169,6 +169,14 @@ final class Fetches {
         return cancelled == 0 && inFlight.stream().allMatch(Fetch::isSlow);
     }
 
+    /** Returns whether a fetch may soon return messages for a caller that has withdrawn. */
+    boolean isAnyWithdrawn() {
+        return cancelled > 0
+                || inFlight.stream()
+                        .anyMatch(fetch ->
+                                !fetch.isSlow() && fetch.callers.stream().anyMatch(Caller::isCancelled));
+    }
+
     /** Returns whether no fetch can return messages any more. */
     boolean isEmpty() {
         return cancelled == 0 && inFlight.isEmpty();

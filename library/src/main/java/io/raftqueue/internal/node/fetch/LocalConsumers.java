@@ -124,6 +124,11 @@ public final class LocalConsumers {
         return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::inFlight).sum();
     }
 
+    /** Waits up to {@code nanos} until the messages of cancelled callers are back in the queue. Ignores interrupts. */
+    public void awaitReturns(String queue, long nanos) {
+        await(nanos, () -> waitQueuesOf(queue).stream().noneMatch(WaitingCallers::isReturning));
+    }
+
     /** Stops accepting callers and starting takes. Takes in flight may still serve their callers. */
     public void stop(Supplier<RuntimeException> reason) {
         // Keep an earlier failure, which is more informative than the close that follows it.

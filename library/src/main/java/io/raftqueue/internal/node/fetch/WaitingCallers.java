@@ -578,6 +578,11 @@ final class WaitingCallers {
         return handovers.isEmpty() && (mode.leases() ? fetches.isIdle() : fetches.isEmpty());
     }
 
+    /** Returns whether messages that no caller wants are being returned, or may be about to arrive. */
+    synchronized boolean isReturning() {
+        return handovers.returning() > 0 || fetches.isAnyWithdrawn();
+    }
+
     /** Returns whether a take is in flight, whose messages would be lost if the node closed now. */
     synchronized boolean isTaking() {
         return !mode.leases() && !fetches.isEmpty();

@@ -44,6 +44,9 @@ import org.slf4j.LoggerFactory;
 final class HandlingWorker<T> implements Worker {
     private static final Logger LOG = LoggerFactory.getLogger(HandlingWorker.class);
 
+    /** How long closing waits for cancelled leases, from its start. During an outage they expire instead. */
+    private static final long RETURN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     private final WorkSource<T> queue;
     private final WorkerOptions options;
     private final Work<T> work;
@@ -525,9 +528,16 @@ final class HandlingWorker<T> implements Worker {
         exiting.removeIf(context -> !context.isExitingJvm());
         Predicate<Task<LeasedDelivery<T>>> exempt = task -> isExempt(task, exiting, caller != null);
         boolean interrupted = awaitQuiescence(exempt);
+        queue.awaitReturns(Math.min(RETURN_TIMEOUT_NANOS, Calls.nanos(options.drain())) - nanosSinceStop());
         report((machine, now) -> machine.stopWaiting(exempt, now));
         if (interrupted) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private long nanosSinceStop() {
+        synchronized (lock) {
+            return System.nanoTime() - stoppedAt;
         }
     }
 

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A queue, as a worker uses it. No method blocks, and each accepts only deliveries that this source leased.
+ * A queue, as a worker uses it. Only {@link #awaitReturns} blocks. Each method accepts only deliveries that this
+ * source leased.
  *
  * @param <T> the payload type
  */
@@ -31,6 +32,9 @@ public interface WorkSource<T> {
      * queue. It may complete on the backend's threads.
      */
     CompletableFuture<Deliveries<T>> lease(int max, long waitNanos);
+
+    /** Waits up to {@code nanos} until the messages of cancelled leases are back in the queue. Ignores interrupts. */
+    void awaitReturns(long nanos);
 
     /** Wraps deliveries for a handler that gets them in one call. */
     Deliveries<T> asBatch(List<LeasedDelivery<T>> deliveries);
