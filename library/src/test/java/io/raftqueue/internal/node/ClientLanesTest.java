@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.TakenMessages;
@@ -15,6 +16,8 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
 import java.io.IOException;
@@ -23,8 +26,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -131,6 +137,106 @@ class ClientLanesTest {
             largeMayPass.complete(null);
             await().until(() -> fixture.node.queueStats("orders").acked() == 1);
             assertThat(stored("bulk")).containsExactly("large");
+        }
+    }
+
+    @Test
+    void ackThatIsRetriedAfterAnOverloadStillFollowsTheSend() throws Exception {
+        balancer.rule = (connection, request) -> {
+            // Holds the request that opens the lane's session, so that all calls stay queued.
+            if (new String(request, StandardCharsets.ISO_8859_1).contains("bulk")) {
+                largeArrived.complete(null);
+                largeMayPass.join();
+            }
+            return forward(connection, request);
+        };
+        fixture.queue().send("job");
+        var job = (LeasedMessage<String>) orders.lease();
+        var ack = new DeliveryCommand.Ack("orders", job.fetched.queueUid(), List.of(job.deliveryId()));
+        QueueBackend backend = ((ReplicatedNode) orders.node()).backend;
+        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        CompletableFuture<Long> large = bulk.sendAsync(LARGE);
+        largeArrived.join();
+
+        List<CompletableFuture<?>> flood = onAnotherThread(() -> {
+            var body = new MessageBody(new byte[LARGE_BYTES], "text/plain", Map.of(), 0, null);
+            List<CompletableFuture<?>> calls = new ArrayList<>();
+            calls.add(backend.submit(new Command.SendAll("bulk2", List.of(body)), deadline, late -> {}));
+            while (!calls.get(calls.size() - 1).isDone()) {
+                calls.add(backend.submit(new DeliveryCommand.Delete("bulk2", 999, false), deadline, late -> {}));
+            }
+            return calls;
+        });
+        assertThatThrownBy(backend.submit(ack, deadline, late -> {})::join)
+                .hasCauseInstanceOf(OverloadedException.class);
+        flood.forEach(call -> call.cancel(false));
+        var retry = await().until(
+                        () -> backend.submit(ack, deadline, late -> {}), call -> !call.isCompletedExceptionally());
+        for (int i = 0; i < 20; i++) {
+            onAnotherThread(() -> client.queue("other", PayloadCodec.string()).send("independent"));
+        }
+
+        assertThat(fixture.node.queueStats("orders").acked()).isZero();
+        largeMayPass.complete(null);
+        CompletableFuture.allOf(large, retry).join();
+    }
+
+    @Test
+    void releaseWithoutADeadlineDoesNotKeepARequestThatCannotPass() throws Exception {
+        fixture.queue().send("job");
+        var job = (LeasedMessage<String>) orders.lease();
+        var release = new DeliveryCommand.Nack(
+                "orders",
+                job.fetched.queueUid(),
+                List.of(job.deliveryId()),
+                DeliveryCommand.NackType.RELEASE,
+                -1,
+                null);
+        QueueBackend backend = ((ReplicatedNode) orders.node()).backend;
+        var bothQueued = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            bothQueued.join(); // holds the request that opens the lane's session
+            if (request.length > LARGE_BYTES / 2) {
+                throw new IOException("the proxy closes connections that bring large bodies");
+            }
+            return forward(connection, request);
+        };
+
+        var large = bulk.withTimeout(Duration.ofSeconds(2)).sendAsync(LARGE.substring(LARGE_BYTES / 2));
+        var unused = backend.submit(release, System.nanoTime() + TimeUnit.DAYS.toNanos(1), late -> {});
+        bothQueued.complete(null);
+        await().until(large::isCompletedExceptionally);
+
+        bulk.withTimeout(Duration.ofSeconds(20)).send("small");
+        assertThat(stored("bulk")).containsExactly("small");
+    }
+
+    @Test
+    void leasesAreExtendedWhileAnAckWaitsForALargeSend() {
+        holdLargeRequests();
+        Duration lease = Duration.ofSeconds(1);
+        fixture.queue().configure(settings -> settings.lease(lease));
+        fixture.queue().sendAll(List.of("sends", "runs"));
+        var started = new CountDownLatch(2);
+        List<LeasedMessage<String>> deliveries = new CopyOnWriteArrayList<>();
+        try (Worker unused = orders.subscribe(2, delivery -> {
+            deliveries.add((LeasedMessage<String>) delivery);
+            started.countDown();
+            started.await();
+            if (delivery.payload().equals("sends")) {
+                var unusedId = bulk.sendAsync(LARGE);
+            } else {
+                largeMayPass.join();
+            }
+        })) {
+            largeArrived.join();
+            long later = System.nanoTime() + 2 * lease.toNanos();
+            try {
+                await().until(() -> deliveries.stream().allMatch(each -> each.leaseDeadline() - later > 0));
+            } finally {
+                largeMayPass.complete(null);
+            }
+            await().until(() -> fixture.node.queueStats("orders").acked() == 2);
         }
     }
 

@@ -167,6 +167,17 @@ final class Settlements<M extends HeldMessage> {
         return messages;
     }
 
+    /** Returns the messages whose ack is not confirmed yet. It may wait behind a large send of their handler. */
+    List<M> pendingAcks() {
+        List<M> pending = new ArrayList<>(gatheredAcks);
+        for (Command<M> command : inFlight) {
+            if (!command.abandoned && command.settlement.kind() == Settlement.Kind.ACK) {
+                pending.addAll(command.messages);
+            }
+        }
+        return pending;
+    }
+
     boolean isAnyInFlight() {
         return !inFlight.isEmpty();
     }

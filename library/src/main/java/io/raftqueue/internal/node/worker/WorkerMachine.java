@@ -480,7 +480,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Extends, in one command, all leases of which a third has elapsed, and schedules the next check. */
     private void extendLeases(long minNanos, long now) {
-        List<M> held = new ArrayList<>();
+        List<M> held = settlements.pendingAcks();
         for (Task<M> task : running) {
             if (runOf(task).state == Run.State.RUNNING) {
                 held.addAll(runOf(task).messages);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.remote.CommandChecks;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,6 +20,8 @@ import java.util.concurrent.TimeUnit;
  *   <li>if it fetches or settles, the earlier fetches and settlements of the same queue;
  *   <li>if it is an admin command, both of these. Later calls for the queue follow it in turn.
  * </ul>
+ *
+ * <p>A lease extension is the exception: it follows no other call, because the lease could expire behind a large body.
  *
  * <p>Lane 0 carries only small calls that depend on no other lane, so it never waits. Not thread-safe, except for
  * {@link #hasPendingCallsOnThisThread}.
@@ -41,6 +44,7 @@ final class CallOrder {
     private static final class QueueCalls {
         final Latest producer = new Latest();
         final Latest consumer = new Latest();
+        final Latest extension = new Latest();
         boolean fetchesLarge;
         long largeFetchAt;
     }
@@ -71,6 +75,11 @@ final class CallOrder {
         sweep();
         Command command = call.command;
         QueueCalls queue = callsOf(command.queue());
+        if (command instanceof DeliveryCommand.Extend) {
+            lanes.get(0).add(call);
+            queue.extension.sequence = call.sequence;
+            return lanes.get(0);
+        }
         ClientRole role = CommandChecks.role(command);
         predecessors.clear();
         // The client's own threads act for unrelated callers.
@@ -87,6 +96,9 @@ final class CallOrder {
 
         int index = 0;
         Arrays.fill(dependencies, 0);
+        if (role != ClientRole.SEND && isPending(queue.extension)) {
+            dependencies[0] = queue.extension.sequence;
+        }
         for (Latest earlier : predecessors) {
             if (isPending(earlier)) {
                 dependencies[earlier.lane] = Math.max(dependencies[earlier.lane], earlier.sequence);
@@ -149,7 +161,9 @@ final class CallOrder {
     /** Forgets idle queues, because an application may use any number of names over time. */
     private void sweep() {
         if (byQueue.size() >= sweepAt) {
-            byQueue.values().removeIf(queue -> !isPending(queue.producer) && !isPending(queue.consumer));
+            byQueue.values()
+                    .removeIf(queue ->
+                            !isPending(queue.producer) && !isPending(queue.consumer) && !isPending(queue.extension));
             sweepAt = Math.max(64, 2 * byQueue.size());
         }
     }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.client;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.replica.call.OpenCall;
@@ -51,6 +52,13 @@ final class CommandCall extends OpenCall<Result> {
     /** Whether messages can be lost or delayed if its result never arrives. */
     boolean holdsMessages() {
         return CommandChecks.maxFetchMessages(command) > 0 || command instanceof Command.PutBack;
+    }
+
+    /** Whether it returns unused messages. Such a call may have no deadline. */
+    boolean returnsMessages() {
+        return command instanceof Command.PutBack
+                || (command instanceof DeliveryCommand.Nack nack
+                        && nack.nackType() == DeliveryCommand.NackType.RELEASE);
     }
 
     /**

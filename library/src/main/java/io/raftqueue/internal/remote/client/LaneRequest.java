@@ -104,8 +104,7 @@ final class LaneRequest {
     boolean shouldGiveUp() {
         return isUnwanted()
                 || (exchange.isolatedFailures >= MAX_ISOLATED_FAILURES
-                        && calls.stream()
-                                .allMatch(call -> call.caller.isDone() || call.command instanceof Command.PutBack));
+                        && calls.stream().allMatch(call -> call.caller.isDone() || call.returnsMessages()));
     }
 
     /** Returns what a response reveals about the session, or null if nothing. */

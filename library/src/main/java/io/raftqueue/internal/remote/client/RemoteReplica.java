@@ -198,8 +198,14 @@ public final class RemoteReplica implements QueueBackend {
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
         var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
-        if (calls.admit(call) && !requests.add(call)) {
-            call.reject(closedException());
+        if (calls.admit(call)) {
+            if (!requests.add(call)) {
+                call.reject(closedException());
+            }
+        } else if (command instanceof DeliveryCommand.Ack && requests.hasPendingCallsOnThisThread()) {
+            // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
+            // this thread's sends too.
+            boolean unused = requests.add(call);
         }
         return call.caller;
     }
