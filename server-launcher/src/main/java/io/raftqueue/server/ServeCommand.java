@@ -25,8 +25,8 @@ import picocli.CommandLine.Mixin;
             "       queue log verify|dump DIR",
             "       queue recover|export DIR",
             "       queue import [--to=QUEUE] < lines.json",
-            "       queue send|receive|peek|tail|work QUEUE ...",
-            "       queue list|set|dead|requeue|move|purge|delete ...",
+            "       queue send|receive|peek|tail|search|work QUEUE ...",
+            "       queue list|set|dead|errors|requeue|move|purge|delete ...",
             "       queue context|completion"
         },
         description = "Run a node of RaftQueue, a durable FIFO queue replicated with Raft, with HTTP and JMX "

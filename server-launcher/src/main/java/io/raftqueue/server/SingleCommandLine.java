@@ -7,9 +7,11 @@ import io.raftqueue.server.client.TrainingRunCommand;
 import io.raftqueue.server.client.admin.BackupCommand;
 import io.raftqueue.server.client.admin.MembersCommand;
 import io.raftqueue.server.client.admin.QueueCommands;
+import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
 import io.raftqueue.server.client.messages.PeekCommand;
 import io.raftqueue.server.client.messages.ReceiveCommand;
+import io.raftqueue.server.client.messages.SearchCommand;
 import io.raftqueue.server.client.messages.SendCommand;
 import io.raftqueue.server.client.terminal.CompletionCommand;
 import io.raftqueue.server.client.work.WorkCommand;
@@ -47,10 +49,12 @@ final class SingleCommandLine implements ServerOptions.Program {
             ReceiveCommand.class,
             PeekCommand.class,
             PeekCommand.Tail.class,
+            SearchCommand.class,
             WorkCommand.class,
             QueueCommands.ListQueues.class,
             QueueCommands.SetSettings.class,
             PeekCommand.Dead.class,
+            ErrorsCommand.class,
             QueueCommands.Requeue.class,
             QueueCommands.Move.class,
             QueueCommands.Purge.class,

@@ -5,6 +5,7 @@ import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,8 +50,12 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
     @Command(
             name = "dead",
             sortOptions = false,
-            customSynopsis = "queue dead QUEUE [--max=N] [--from=ID] [OPTIONS]",
-            description = "Show dead letters and why they failed. Use \"queue requeue\" to redeliver them.",
+            customSynopsis = {
+                "queue dead QUEUE [--max=N] [--from=ID] [OPTIONS]",
+                "       queue dead QUEUE --requeue=ID,... | --delete=ID,... [OPTIONS]"
+            },
+            description = "Show dead letters and why they failed. Use \"queue requeue\" to redeliver them, and "
+                    + "\"queue errors\" to count them by error.",
             footer = {
                 "",
                 "Exit codes: 0 if there are dead letters; 3 if there are none; 1 on failure; 2 on a usage " + "error."
@@ -58,6 +63,15 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
     public static final class Dead extends SingleQueueCommand.WithLimit {
         @Option(names = "--from", paramLabel = "ID", description = "Start at this message id.")
         private long from;
+
+        @Option(names = "--requeue", split = ",", paramLabel = "ID", description = "Requeue these dead letters.")
+        private List<Long> requeue = List.of();
+
+        @Option(names = "--delete", split = ",", paramLabel = "ID", description = "Delete these dead letters.")
+        private List<Long> delete = List.of();
+
+        @Mixin
+        private final Confirmation question = new Confirmation();
 
         @Mixin
         private final ServerOptions server = new ServerOptions();
@@ -68,6 +82,9 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
+            if (!requeue.isEmpty() || !delete.isEmpty()) {
+                return new DeadLetterChange(server, question, queue).byIds(requeue, delete);
+            }
             return new Pager(server.connect(), queue, "dead").print(server.output(), from, max)
                     ? 0
                     : CommandFailure.NOT_FOUND;
@@ -172,6 +189,10 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
                 print(out, page);
                 shown += page.size();
                 next = after(page);
+            }
+            if (shown == max && !from(next, 1).isEmpty()) {
+                out.note("these are only the first " + shown + (dead ? " dead letters" : " messages")
+                        + ": raise --max, or continue with --from=" + next);
             }
             return shown > 0;
         }

@@ -147,7 +147,11 @@ record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
 
     /** Returns the time elapsed since a timestamp field, such as {@code 5m}. */
     String ago(String field) {
-        String time = text(field);
+        return since(text(field));
+    }
+
+    /** Returns the time elapsed since a timestamp, or a dash if it is empty. */
+    static String since(String time) {
         return time.isEmpty()
                 ? "-"
                 : Output.approximate(Math.max(

@@ -25,9 +25,11 @@ public final class Output {
     private static final int SOCKET = 0xC000;
 
     private final PrintWriter out;
+    private final PrintWriter err;
     private final boolean json;
 
-    private Output(PrintWriter out, boolean json) {
+    private Output(PrintWriter out, PrintWriter err, boolean json) {
+        this.err = err;
         this.out = out;
         this.json = json;
     }
@@ -38,7 +40,7 @@ public final class Output {
      * @param json null to print JSON unless stdout is a terminal
      */
     public static Output of(CommandLine command, @Nullable Boolean json) {
-        return new Output(command.getOut(), json == null ? !isTerminal(1) : json);
+        return new Output(command.getOut(), command.getErr(), json == null ? !isTerminal(1) : json);
     }
 
     /**
@@ -123,6 +125,12 @@ public final class Output {
             throw writeFailure();
         }
         line("");
+    }
+
+    /** Prints a line for the user to stderr, where it does not disturb a program that reads the output. */
+    public void note(String line) {
+        err.println(line);
+        err.flush();
     }
 
     /** Prints a line in either format. */

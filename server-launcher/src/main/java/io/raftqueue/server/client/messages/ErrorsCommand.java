@@ -1,0 +1,138 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Confirmation;
+import io.raftqueue.server.client.terminal.Output;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Counts dead letters by error, and requeues or deletes those with one error. */
+@Command(
+        name = "errors",
+        sortOptions = false,
+        customSynopsis = "queue errors QUEUE [--state=STATE | --requeue=ERROR | --delete=ERROR] [OPTIONS]",
+        description = "Count dead letters by error, the most frequent first. Errors that differ only in numbers, ids "
+                + "or stack frames count as one.",
+        footer = {
+            "",
+            "Exit codes: 0 on success; 3 if no message has an error, or this error; 1 on failure; 2 on a usage error."
+        })
+public final class ErrorsCommand extends SingleQueueCommand {
+    private static final int MAX_GROUPS = 1_000;
+
+    @Option(
+            names = "--state",
+            paramLabel = "STATE",
+            description = "Count the last errors of ready, leased or delayed messages instead.")
+    private @Nullable String state;
+
+    @Option(names = "--requeue", paramLabel = "ERROR", description = "Requeue the dead letters with this error id.")
+    private @Nullable String requeue;
+
+    @Option(names = "--delete", paramLabel = "ERROR", description = "Delete the dead letters with this error id.")
+    private @Nullable String delete;
+
+    @Mixin
+    private final Confirmation question = new Confirmation();
+
+    @Mixin
+    private final ServerOptions server = new ServerOptions();
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException {
+        if (requeue == null && delete == null) {
+            return list();
+        }
+        if (state != null) {
+            throw CommandFailure.usage("only dead letters can be requeued or deleted by error: omit --state");
+        }
+        return new DeadLetterChange(server, question, queue).byError(requeue, delete);
+    }
+
+    private int list() throws InterruptedException {
+        String selected = state == null ? "dead" : state;
+        var scan = new Scan(
+                server.connect(), ClusterClient.queue(queue) + "/errors?state=" + ClusterClient.encoded(selected));
+        Map<String, ObjectNode> groups = new LinkedHashMap<>();
+        long omitted = 0;
+        try {
+            while (scan.hasNext()) {
+                for (JsonNode part : scan.get("").json().path("errors")) {
+                    ObjectNode group = groups.get(part.path("id").asText());
+                    if (group != null) {
+                        merge(group, part);
+                    } else if (groups.size() < MAX_GROUPS) {
+                        groups.put(part.path("id").asText(), (ObjectNode) part);
+                    } else {
+                        omitted += part.path("count").asLong();
+                    }
+                }
+            }
+        } finally {
+            scan.clearProgress();
+        }
+        if (groups.isEmpty()) {
+            throw CommandFailure.notFound(
+                    state == null
+                            ? queue
+                                    + " has no dead letters; --state=delayed shows the errors of messages that await a retry"
+                            : "no " + state + " message of " + queue + " has an error");
+        }
+        print(new ArrayList<>(groups.values()));
+        if (omitted > 0) {
+            server.output().note(omitted + " more messages have other errors than the first " + MAX_GROUPS + " kinds");
+        }
+        return 0;
+    }
+
+    private static void merge(ObjectNode group, JsonNode part) {
+        group.put("count", group.path("count").asLong() + part.path("count").asLong());
+        mergeTime(group, part, "firstDiedAt", Comparator.naturalOrder());
+        mergeTime(group, part, "lastDiedAt", Comparator.reverseOrder());
+    }
+
+    /** Keeps the time that comes first in the order. */
+    private static void mergeTime(ObjectNode group, JsonNode part, String field, Comparator<Instant> order) {
+        if (part.has(field)
+                && (!group.has(field)
+                        || order.compare(
+                                        Instant.parse(part.path(field).asText()),
+                                        Instant.parse(group.path(field).asText()))
+                                < 0)) {
+            group.set(field, part.path(field));
+        }
+    }
+
+    private void print(List<ObjectNode> groups) {
+        groups.sort(Comparator.comparingLong(group -> -group.path("count").asLong()));
+        Output out = server.output();
+        var rows = new ArrayList<List<String>>();
+        for (ObjectNode group : groups) {
+            out.json(group);
+            rows.add(List.of(
+                    group.path("id").asText(),
+                    group.path("count").asText(),
+                    ReceivedMessage.since(group.path("firstDiedAt").asText("")),
+                    ReceivedMessage.since(group.path("lastDiedAt").asText("")),
+                    group.path("exampleId").asText(),
+                    ReceivedMessage.escapeControls(group.path("pattern").asText())));
+        }
+        out.table(List.of("ERROR", "COUNT", "FIRST DIED", "LAST DIED", "EXAMPLE", "TEXT"), rows);
+        if (!out.isJson() && state == null) {
+            out.note("fix the cause, then run \"queue errors " + queue + " --requeue=ERROR\", or --delete=ERROR");
+        }
+    }
+}

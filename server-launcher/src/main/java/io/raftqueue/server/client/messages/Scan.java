@@ -1,0 +1,74 @@
+package io.raftqueue.server.client.messages;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Progress;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the cursor of a scan on the server, and shows its progress. */
+final class Scan {
+    private final ClusterClient client;
+    private final String path;
+    private final Progress progress = new Progress("messages scanned");
+    private @Nullable String cursor;
+    private boolean started;
+    private long scanned;
+
+    /** The path must have a query. */
+    Scan(ClusterClient client, String path) {
+        this.client = client;
+        this.path = path;
+    }
+
+    boolean hasNext() {
+        return !started || cursor != null;
+    }
+
+    long scanned() {
+        return scanned;
+    }
+
+    /** Reads the next part. */
+    NodeClient.Response get(String parameters) throws InterruptedException {
+        return execute(client.get(nextPath() + parameters));
+    }
+
+    /** Applies the change to the next part. */
+    JsonNode post() throws InterruptedException {
+        return execute(client.post(nextPath())).json();
+    }
+
+    /** Clears the progress line, which must happen before other output. */
+    void clearProgress() {
+        progress.clear();
+    }
+
+    private String nextPath() {
+        return path + (cursor == null ? "" : "&cursor=" + ClusterClient.encoded(cursor));
+    }
+
+    private NodeClient.Response execute(ClusterClient.Request request) throws InterruptedException {
+        NodeClient.Response response = successful(request);
+        JsonNode page = response.json();
+        started = true;
+        cursor = page.path("cursor").textValue();
+        scanned += page.path("scanned").asLong();
+        progress.update(scanned);
+        return response;
+    }
+
+    /** Returns the response, or throws. An older node's 404 must not pass for "nothing matches". */
+    static NodeClient.Response successful(ClusterClient.Request request) throws InterruptedException {
+        NodeClient.Response response = request.execute();
+        if (response.status() == 405
+                || (response.status() == 404 && response.body().contains("nothing is served"))) {
+            throw CommandFailure.runtime("the node does not support this command: it requires release 0.3.0 or later");
+        }
+        if (!response.isSuccess()) {
+            throw request.toFailure(response);
+        }
+        return response;
+    }
+}

@@ -1,0 +1,154 @@
+package io.raftqueue.server.client.messages;
+
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Output;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Finds messages in any state without consuming them. */
+@Command(
+        name = "search",
+        sortOptions = false,
+        customSynopsis = {
+            "queue search QUEUE [TEXT] [--key=KEY] [--group=GROUP] [--header=NAME=VALUE] [OPTIONS]",
+            "       queue search QUEUE --id=ID [OPTIONS]"
+        },
+        description = "Find messages in any state, dead letters included. The node throttles the search; Ctrl-C "
+                + "stops it.",
+        footer = {"", "Exit codes: 0 if a message matches; 3 if none does; 1 on failure; 2 on a usage error."})
+public final class SearchCommand extends SingleQueueCommand.WithLimit {
+    private static final int PAGE_SIZE = 100;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "TEXT",
+            description = "Text in the body, key, group, header values or error, ignoring case.")
+    private @Nullable String text;
+
+    @Option(names = "--id", paramLabel = "ID", description = "Show this message in full.")
+    private @Nullable Long id;
+
+    @Option(names = "--key", paramLabel = "KEY", description = "The exact idempotency key.")
+    private @Nullable String key;
+
+    @Option(names = "--group", paramLabel = "GROUP", description = "The exact group.")
+    private @Nullable String group;
+
+    @Option(names = "--header", paramLabel = "NAME=VALUE", description = "A header with this value, or only NAME.")
+    private @Nullable String header;
+
+    @Option(names = "--error", paramLabel = "ERROR", description = "An error id, as shown by \"queue errors\".")
+    private @Nullable String error;
+
+    @Option(names = "--state", paramLabel = "STATE", description = "ready, leased, delayed or dead. Default: all.")
+    private @Nullable String state;
+
+    @Mixin
+    private final ServerOptions server = new ServerOptions();
+
+    SearchCommand() {
+        super(100);
+    }
+
+    @Override
+    public @Nullable Integer call() throws InterruptedException {
+        checkMax(max, 1);
+        String criteria = parameter("text", text)
+                + parameter("key", key)
+                + parameter("group", group)
+                + parameter("header", header)
+                + parameter("error", error)
+                + parameter("state", state);
+        if ((id == null) == criteria.isEmpty()) {
+            throw CommandFailure.usage("specify either --id, or what to search for: TEXT, --key, --group or --header");
+        }
+        return id != null ? show(id) : search(criteria);
+    }
+
+    private static String parameter(String name, @Nullable String value) {
+        return value == null ? "" : "&" + name + "=" + ClusterClient.encoded(value);
+    }
+
+    private int show(long messageId) throws InterruptedException {
+        String json = Scan.successful(server.connect().get(ClusterClient.queue(queue) + "/messages/" + messageId))
+                .body();
+        ReceivedMessage message = ReceivedMessage.parse("[" + json + "]").get(0);
+        Output out = server.output();
+        if (out.isJson()) {
+            out.line(message.json());
+            return 0;
+        }
+        var rows = new ArrayList<List<String>>();
+        for (var field : message.fields().properties()) {
+            if (!field.getKey().equals("payloadBase64")) {
+                String name = field.getKey();
+                String value = field.getValue().isValueNode()
+                        ? field.getValue().asText()
+                        : field.getValue().toString();
+                for (String line : value.replace("\t", "    ").lines().toList()) {
+                    rows.add(List.of(name, ReceivedMessage.escapeControls(line)));
+                    name = "";
+                }
+            }
+        }
+        rows.add(List.of("body", message.displayText(true)));
+        out.lines(Output.table(rows));
+        return 0;
+    }
+
+    private int search(String criteria) throws InterruptedException {
+        var scan = new Scan(server.connect(), ClusterClient.queue(queue) + "/messages:search?" + criteria.substring(1));
+        Output out = server.output();
+        int shown = 0;
+        try {
+            while (scan.hasNext() && shown < max) {
+                List<ReceivedMessage> page = ReceivedMessage.of(scan.get("&limit=" + Math.min(PAGE_SIZE, max - shown)));
+                if (!page.isEmpty()) {
+                    scan.clearProgress();
+                    print(out, page, shown == 0);
+                    shown += page.size();
+                }
+            }
+        } finally {
+            scan.clearProgress();
+        }
+        if (shown == 0) {
+            throw CommandFailure.notFound("none of the " + scan.scanned() + " messages searched in " + queue
+                    + " matches; consumed messages are not kept");
+        }
+        if (scan.hasNext()) {
+            out.note("stopped after " + shown + " matches, and there may be more: raise --max");
+        }
+        return 0;
+    }
+
+    private static void print(Output out, List<ReceivedMessage> page, boolean withHeader) {
+        if (out.isJson()) {
+            out.lines(page.stream().map(ReceivedMessage::json).toList());
+            return;
+        }
+        var rows = new ArrayList<List<String>>();
+        if (withHeader) {
+            rows.add(List.of("ID", "AGE", "STATE", "KEY", "GROUP", "BODY"));
+        }
+        for (ReceivedMessage message : page) {
+            rows.add(List.of(
+                    message.id(),
+                    message.ago("sentAt"),
+                    message.text("state"),
+                    Output.orDash(ReceivedMessage.escapeControls(message.text("key"))),
+                    Output.orDash(ReceivedMessage.escapeControls(message.text("group"))),
+                    message.displayText(false)));
+        }
+        out.lines(Output.table(rows));
+    }
+}

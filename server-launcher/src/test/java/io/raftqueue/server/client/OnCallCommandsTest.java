@@ -1,0 +1,103 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The commands that answer an operator's questions, and the steps that they advise. */
+@Timeout(120)
+class OnCallCommandsTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final RaftNode node = RaftNode.temporary();
+    private final RaftQueue<String> orders = node.queue("orders", PayloadCodec.string());
+    private HttpAdapter http;
+
+    @BeforeEach
+    void start() throws InterruptedException {
+        node.awaitReady(TIMEOUT);
+        http = HttpAdapter.builder(node).address("localhost:0").start();
+    }
+
+    @AfterEach
+    void stop() {
+        http.close();
+        node.close();
+    }
+
+    private CommandRun queue(String line) {
+        return CommandRun.queue(Map.of("RAFTQUEUE_SERVER", http.address()), line.split(" "));
+    }
+
+    private void deadLetter(String error) {
+        orders.send("order");
+        orders.leaseAsync(TIMEOUT).join().reject(error);
+    }
+
+    @Test
+    void aListingThatIsCutSaysSo() {
+        for (int i = 0; i < 3; i++) {
+            deadLetter("failed");
+        }
+        orders.sendAll(Collections.nCopies(11, "a"));
+
+        CommandRun dead = queue("dead orders --max=2 --json");
+        assertThat(dead.lines()).hasSize(2);
+        assertThat(dead.err()).contains("first 2 dead letters", "--from=3");
+        assertThat(queue("peek orders --json").err()).contains("first 10 messages", "--from=14");
+        assertThat(queue("dead orders --max=3").err()).isEmpty();
+        assertThat(queue("search orders a --max=2").err()).contains("there may be more");
+    }
+
+    @Test
+    void aMessageIsFoundByTextKeyAndId() {
+        deadLetter("boom\n\tat a.B.c\u001b[2J");
+        orders.send("order A-17", SendOptions.none().key("k"));
+
+        assertThat(queue("search orders a-17 --json").out()).startsWith("{\"id\":\"2\"");
+        assertThat(queue("search orders --key=k --json=false").lines().get(1)).matches("2 .* ready +k +- +order A-17");
+        assertThat(queue("search orders --id=1 --json=false").out())
+                .containsPattern("error +boom\\R +at a.B.c")
+                .doesNotContain("\u001b");
+        assertThat(queue("search orders A-18").code()).isEqualTo(3);
+        assertThat(queue("search orders --id=3").code()).isEqualTo(3);
+        assertThat(queue("search orders").code()).isEqualTo(2);
+    }
+
+    @Test
+    void deadLettersAreRequeuedAndDeletedByErrorOrSelection() throws IOException {
+        for (String error : List.of("no customer 1", "timeout", "no customer 22", "HTTP 404", "HTTP 500")) {
+            deadLetter(error);
+        }
+        List<String> errors = queue("errors orders --json").lines();
+        assertThat(errors).hasSize(4);
+        JsonNode first = new ObjectMapper().readTree(errors.get(0));
+        assertThat(first.path("count").asInt()).isEqualTo(2);
+        String id = first.path("id").asText();
+
+        assertThat(queue("errors orders --delete=" + id).code())
+                .as("without --yes")
+                .isEqualTo(2);
+        assertThat(queue("errors orders --json --requeue=" + id).lines()).containsExactly("{\"requeued\":2}");
+        assertThat(queue("errors orders --yes --delete=" + id).code()).isEqualTo(3);
+        assertThat(queue("dead orders --json --yes --delete=1,2,4").lines()).containsExactly("{\"deleted\":2}");
+        assertThat(queue("dead orders --json --requeue=5").lines()).containsExactly("{\"requeued\":1}");
+        assertThat(orders.size()).isEqualTo(3);
+        assertThat(queue("errors orders").code()).isEqualTo(3);
+    }
+}
