@@ -28,6 +28,18 @@ public interface DeadLetters<T> {
     boolean requeue(long id);
 
     /**
+     * Atomically replaces the payload of a dead letter and requeues it; see {@link #requeue(long)}. The message keeps its
+     * id, key, group, headers and send time. The old payload is not decoded, and cannot be recovered. Requires all members
+     * to run 0.3.0 or later.
+     *
+     * @return false if there is no dead letter with this id
+     * @since 0.3.0
+     */
+    default boolean requeue(long id, T payload) {
+        throw new UnsupportedOperationException("requeue with a payload");
+    }
+
+    /**
      * Requeues the first {@code max} dead letters; see {@link #requeue(long)}. Not atomic: if the call fails, some may
      * have been requeued.
      *

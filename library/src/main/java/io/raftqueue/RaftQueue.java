@@ -246,6 +246,28 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
+     * Makes a delayed or leased message ready now, whoever holds it. This is an operator's action: a consumer calls
+     * {@link Delivery#release()}. The lease does not count as a delivery, and its receipt becomes stale. Its handler is
+     * not stopped, so the message may be processed twice. Requires all members to run 0.3.0 or later.
+     *
+     * @return false if the message is neither delayed nor leased, or does not exist
+     * @since 0.3.0
+     */
+    default boolean release(long id) {
+        throw new UnsupportedOperationException("release");
+    }
+
+    /**
+     * Returns the consumers that hold leases now, through any member, sorted by name. An idle consumer holds none and is
+     * not listed.
+     *
+     * @since 0.3.0
+     */
+    default List<ConsumerStatus> consumers() {
+        throw new UnsupportedOperationException("consumers");
+    }
+
+    /**
      * Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}, without
      * removing them. Messages that cannot be decoded are skipped with a logged warning.
      *

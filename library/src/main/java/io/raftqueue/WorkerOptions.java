@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link #prefetch(int)}
  * @param virtualThreads whether handlers run on virtual threads; see {@link #virtualThreads(boolean)}
  * @param interruptAtMaxRun whether a handler is interrupted at {@code maxRun}; see {@link #interruptAtMaxRun(boolean)}
+ * @param name the name that operators see, or null for the default; see {@link #name(String)}
  */
 public record WorkerOptions(
         int concurrency,
@@ -35,7 +37,8 @@ public record WorkerOptions(
         @Nullable Consumer<HandlerFailure> onFailure,
         int prefetch,
         boolean virtualThreads,
-        boolean interruptAtMaxRun) {
+        boolean interruptAtMaxRun,
+        @Nullable String name) {
 
     /**
      * The default for {@link #prefetch(int)}: the worker chooses the number.
@@ -63,6 +66,9 @@ public record WorkerOptions(
             throw new IllegalArgumentException(
                     "prefetch is " + prefetch + ": it must be 0 to " + MAX_PREFETCH + ", or AUTO_PREFETCH");
         }
+        if (name != null) {
+            ConsumerName.checked(name);
+        }
     }
 
     /** Creates options with automatic prefetch and platform threads that are not interrupted at {@code maxRun}. */
@@ -72,7 +78,7 @@ public record WorkerOptions(
             Duration drain,
             @Nullable Executor executor,
             @Nullable Consumer<HandlerFailure> onFailure) {
-        this(concurrency, maxRun, drain, executor, onFailure, AUTO_PREFETCH, false, false);
+        this(concurrency, maxRun, drain, executor, onFailure, AUTO_PREFETCH, false, false, null);
     }
 
     /** Creates options without a failure callback. */
@@ -91,25 +97,25 @@ public record WorkerOptions(
     /** Returns a copy with the given {@code maxRun}. */
     public WorkerOptions maxRun(Duration time) {
         return new WorkerOptions(
-                concurrency, time, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
+                concurrency, time, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
     }
 
     /** Returns a copy with the given {@code drain} timeout. */
     public WorkerOptions drain(Duration time) {
         return new WorkerOptions(
-                concurrency, maxRun, time, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
+                concurrency, maxRun, time, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
     }
 
     /** Returns a copy with the given executor. */
     public WorkerOptions executor(Executor other) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, other, onFailure, prefetch, virtualThreads, interruptAtMaxRun);
+                concurrency, maxRun, drain, other, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
     }
 
     /** Returns a copy with a callback for handler exceptions, for example to count or report them. */
     public WorkerOptions onFailure(Consumer<HandlerFailure> listener) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, listener, prefetch, virtualThreads, interruptAtMaxRun);
+                concurrency, maxRun, drain, executor, listener, prefetch, virtualThreads, interruptAtMaxRun, name);
     }
 
     /**
@@ -129,7 +135,7 @@ public record WorkerOptions(
      */
     public WorkerOptions prefetch(int messages) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, messages, virtualThreads, interruptAtMaxRun);
+                concurrency, maxRun, drain, executor, onFailure, messages, virtualThreads, interruptAtMaxRun, name);
     }
 
     /**
@@ -140,7 +146,8 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions virtualThreads(boolean enabled) {
-        return new WorkerOptions(concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun);
+        return new WorkerOptions(
+                concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun, name);
     }
 
     /**
@@ -150,6 +157,20 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions interruptAtMaxRun(boolean enabled) {
-        return new WorkerOptions(concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled);
+        return new WorkerOptions(
+                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled, name);
+    }
+
+    /**
+     * Returns a copy with the name that operators see in {@link MessageStatus#holder()} and
+     * {@link RaftQueue#consumers()}. The default is the process id and the host name, such as {@code 4711@web-1}. Names
+     * need not be unique, and are recorded only once all members run 0.3.0 or later.
+     *
+     * @param consumer 1 to 128 printable ASCII characters
+     * @since 0.3.0
+     */
+    public WorkerOptions name(String consumer) {
+        return new WorkerOptions(
+                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, consumer);
     }
 }

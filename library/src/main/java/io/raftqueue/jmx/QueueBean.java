@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
@@ -226,6 +227,24 @@ final class QueueBean implements QueueMXBean {
     @Override
     public int requeueAll() {
         return PlainErrors.call(() -> queue.deadLetters().requeueFirst(Integer.MAX_VALUE));
+    }
+
+    @Override
+    public String release(long id) {
+        if (!PlainErrors.call(() -> queue.release(id))) {
+            throw new IllegalArgumentException(
+                    "message " + id + " of queue " + name + " is neither delayed nor leased: browse shows the states");
+        }
+        return "message " + id + " is ready";
+    }
+
+    @Override
+    public List<String> consumers() {
+        return PlainErrors.call(queue::consumers).stream()
+                .map(consumer -> Objects.requireNonNullElse(consumer.name(), "unnamed") + " through "
+                        + Objects.requireNonNullElse(consumer.member(), "a removed member") + ": " + consumer.leased()
+                        + " leased, from message " + consumer.firstId())
+                .toList();
     }
 
     @Override

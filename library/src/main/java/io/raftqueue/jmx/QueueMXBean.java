@@ -108,6 +108,18 @@ public interface QueueMXBean {
     @Description("Makes all dead letters ready again, and returns how many there were")
     int requeueAll();
 
+    /** @since 0.3.0 */
+    @Description("Makes a delayed or leased message ready now; a worker that holds it can no longer acknowledge it")
+    default String release(@Description("The id of the message, as browse shows it") long id) {
+        throw new UnsupportedOperationException("release");
+    }
+
+    /** @since 0.3.0 */
+    @Description("Lists the consumers that hold leases, one line each")
+    default List<String> consumers() {
+        throw new UnsupportedOperationException("consumers");
+    }
+
     @Description("Permanently deletes one message, unless it is leased")
     String delete(@Description("The id of the message, as browse shows it") long id);
 

@@ -106,6 +106,44 @@ class DeliveryRoutesTest {
     }
 
     @Test
+    void deadLetterIsEditedAndRequeued() throws IOException {
+        assertThat(request("POST /queues/orders/dead/1/requeue", "early").status())
+                .isEqualTo(404);
+        assertThat(settle(lease(), "reject")).isEqualTo(204);
+        assertThat(request("GET /queues/orders/messages?state=dead", null).text())
+                .contains("\"diedAt\":\"20");
+        assertThat(request("POST /queues/orders/dead/1/requeue", "").text())
+                .contains("\"status\":400", "messages:requeue?id=1");
+        assertThat(request("POST /queues/orders/dead/1/requeue", "{\"n\":1}").text())
+                .isEqualTo("{\"requeued\":1}\n");
+        assertThat(request("POST /queues/orders/lease", "").text())
+                .contains("\"id\":\"1\"", "application/json", "\"payload\":{\"n\":1}");
+    }
+
+    @Test
+    void stuckLeaseShowsItsHolderAndIsReleased() throws IOException {
+        String receipt = lease();
+        assertThat(request("POST /queues/orders/lease?consumer=a%0Ab", "").status())
+                .isEqualTo(400);
+        assertThat(request("POST /queues/orders/lease?consumer=mailer", "").status())
+                .isEqualTo(200);
+        assertThat(request("GET /queues/orders/messages?from=2", null).text()).contains("\"holder\":\"mailer\"");
+        assertThat(request("GET /queues/orders/consumers", null).text())
+                .isEqualTo("{\"consumers\":[{\"name\":\"mailer\",\"member\":\"node01\",\"leased\":1,\"firstId\":\"2\"},"
+                        + "{\"member\":\"node01\",\"leased\":1,\"firstId\":\"1\"}]}\n");
+        assertThat(request("GET /queues/none/consumers", null).status()).isEqualTo(404);
+
+        assertThat(request("POST /queues/orders/messages/1/release", "").status())
+                .isEqualTo(204);
+        assertThat(request("POST /queues/orders/messages/1/release", "").status())
+                .as("already ready")
+                .isEqualTo(204);
+        assertThat(request("POST /queues/orders/messages/9/release", "").status())
+                .isEqualTo(404);
+        assertThat(settle(receipt, "ack")).isEqualTo(409);
+    }
+
+    @Test
     void purgingDeadLettersKeepsOtherMessages() throws IOException {
         assertThat(settle(lease(), "reject")).isEqualTo(204);
         assertThat(request("DELETE /queues/orders/messages?state=dead", null).text())

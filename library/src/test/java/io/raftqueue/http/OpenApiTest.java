@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.Delivery;
 import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
@@ -182,13 +183,20 @@ class OpenApiTest {
                 }
             }
         }
-        assertThat(sent).isEqualTo(6);
+        assertThat(sent).isEqualTo(8);
     }
 
     private void assertAccepted(String operation, String path, String type, JsonNode example) throws IOException {
         String body = example.isTextual() ? example.asText() : example.toString();
         String method = operation.equals("configureQueue") ? "PUT " : "POST ";
         String real = path.replace("{queue}", "orders");
+        if (path.contains("/dead/{id}")) {
+            lone.queue().send("poison");
+            Delivery<String> poison =
+                    lone.queue().leaseAsync(Duration.ofSeconds(5)).join();
+            poison.reject("unreadable");
+            real = real.replace("{id}", Long.toString(poison.id()));
+        }
         if (path.contains("{receipt}")) {
             real = real.replace(
                     "{receipt}",

@@ -99,6 +99,13 @@ class RecordedRequestsTest {
         if (stats == null || stats.depth() == 0) {
             lastId = queue.sendAll(Collections.nCopies(500, 1)).get(499);
         }
+        if (path.equals("/queues/{}/dead/{}/requeue")) {
+            RaftQueue<Integer> failing = node.queue("failing", Integer.class);
+            failing.purge();
+            long id = failing.send(1);
+            failing.leaseAsync(Duration.ZERO).join().reject("unreadable");
+            return "/queues/failing/dead/" + id + "/requeue";
+        }
         if (path.contains("/deliveries/")) {
             return path.replaceFirst("\\{}", "q")
                     .replace("{}", queue.leaseAsync(Duration.ZERO).join().receipt());

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.node.async.Calls;
@@ -11,9 +12,12 @@ import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -81,13 +85,40 @@ final class Inspection<T> {
         return true;
     }
 
+    /** Groups the leased messages by consumer and member. Decodes no payloads. */
+    List<ConsumerStatus> consumers() {
+        Comparator<@Nullable String> text = Comparator.nullsLast(Comparator.naturalOrder());
+        Map<ConsumerStatus, ConsumerStatus> consumers = new TreeMap<>(
+                Comparator.comparing(ConsumerStatus::name, text).thenComparing(ConsumerStatus::member, text));
+        long from = 0;
+        QueueBackend.Messages found;
+        do {
+            found = Calls.await(
+                    backend.messages(queue.name(), Set.of(StoredState.LEASED), from, BrowseIterator.PAGE_SIZE));
+            for (StoredMessage message : found.messages()) {
+                var one = new ConsumerStatus(message.consumer(), memberName(message, found), 1, message.id());
+                consumers.merge(
+                        one,
+                        one,
+                        (known, next) ->
+                                new ConsumerStatus(known.name(), known.member(), known.leased() + 1, known.firstId()));
+                from = message.id() + 1;
+            }
+        } while (found.messages().size() == BrowseIterator.PAGE_SIZE);
+        return List.copyOf(consumers.values());
+    }
+
+    private static @Nullable String memberName(StoredMessage message, QueueBackend.Messages found) {
+        return message.holder() == null ? null : found.members().get(message.holder());
+    }
+
     private MessageStatus<T> status(QueueBackend.Messages found, StoredMessage message, MessageBody body) {
         MessageBody error = message.errorQueue() == 0 ? null : error(message.errorQueue(), message.errorBody());
         return new MessageStatus<>(
                 queue.decoded(FetchedMessage.encoded(message.id(), body), "it is still in the queue, and"),
                 toPublicState(message.state()),
                 message.deliveries(),
-                message.holder() == null ? null : found.members().get(message.holder()),
+                memberName(message, found),
                 toInstant(message.until(), found),
                 error == null ? defaultError(message.state()) : new String(error.payload(), StandardCharsets.UTF_8),
                 reason(message.state()),

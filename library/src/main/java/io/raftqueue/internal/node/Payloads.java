@@ -85,6 +85,19 @@ final class Payloads<T> {
                 encoded.bytes(), encoded.contentType(), headers, System.currentTimeMillis(), options.key());
     }
 
+    /** Returns the message with another payload and its content type. Headers that the codec sets replace the old ones. */
+    MessageBody withPayload(MessageBody original, T payload) {
+        MessageBody encoded = encode(payload, SendOptions.none());
+        var headers = new LinkedHashMap<>(original.headers());
+        encoded.headers().forEach((name, value) -> {
+            if (!MessageBody.isTraceHeader(name) && !name.equals(MessageBody.GROUP)) {
+                headers.put(name, value);
+            }
+        });
+        return new MessageBody(
+                encoded.payload(), encoded.contentType(), headers, original.sentAtMillis(), original.key());
+    }
+
     void checkBatch(int messages, long bytes) {
         if (bytes > maxBatchBytes || messages > MAX_BATCH_MESSAGES) {
             throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message " + messages

@@ -8,14 +8,18 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of one queue.
@@ -48,6 +52,32 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     @Override
     public boolean requeue(long id) {
         return id > 0 && submitRequeue(new DeliveryCommand.Requeue(queue.name(), id, 1)) == 1;
+    }
+
+    @Override
+    public boolean requeue(long id, T payload) {
+        queue.awaitReadBarrier();
+        MessageBody original = readDead(id);
+        return original != null
+                && submitRequeue(new DeliveryCommand.RequeueEdited(
+                                queue.name(), id, queue.withPayload(original, payload)))
+                        == 1;
+    }
+
+    /** Returns the body of a dead letter, or null if there is none with this id. */
+    private @Nullable MessageBody readDead(long id) {
+        Set<StoredState> dead = Inspection.toStoredStates(DEAD);
+        QueueBackend.Messages found = Calls.await(node.backend.messages(queue.name(), dead, Math.max(0, id), 1));
+        if (found.messages().isEmpty() || found.messages().get(0).id() != id) {
+            return null;
+        }
+        StoredBody stored = StoredBody.read(
+                node.backend,
+                queue.name(),
+                found.queueUid(),
+                dead,
+                found.messages().get(0));
+        return stored == null ? null : stored.body();
     }
 
     @Override
@@ -124,7 +154,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         return result instanceof Result.Purged purged ? purged.count() : 0;
     }
 
-    private int submitRequeue(DeliveryCommand.Requeue command) {
+    private int submitRequeue(DeliveryCommand command) {
         queue.checkOpen();
         return Calls.await(queue.submit(command)) instanceof Result.Requeued requeued ? requeued.count() : 0;
     }

@@ -220,6 +220,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     @Override
+    public <T> RaftQueue<T> withConsumer(RaftQueue<T> queue, @Nullable String name) {
+        return ((ReplicatedQueue<T>) queue).withConsumer(name);
+    }
+
+    @Override
     public <T> RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
         return ((ReplicatedQueue<T>) queue).numbered(session, request);
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.BatchHandler;
+import io.raftqueue.ConsumerStatus;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
@@ -87,8 +88,20 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     /** How this handle's workers lease. */
     private final FetchMode workerMode;
 
+    /** Supplies the name that is recorded with this handle's leases, or null for none. */
+    private final Supplier<@Nullable String> consumer;
+
     ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, HandleState handle) {
-        this(node, name, payloads, timeout, handle, node.threads, FetchMode.LEASE, UnaryOperator::identity);
+        this(
+                node,
+                name,
+                payloads,
+                timeout,
+                handle,
+                node.threads,
+                FetchMode.LEASE,
+                () -> ProcessName.VALUE,
+                UnaryOperator::identity);
     }
 
     private ReplicatedQueue(
@@ -99,7 +112,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             HandleState handle,
             Executor completionExecutor,
             FetchMode workerMode,
+            Supplier<@Nullable String> consumer,
             Supplier<UnaryOperator<Command>> numbering) {
+        this.consumer = consumer;
         this.workerMode = workerMode;
         this.numbering = numbering;
         this.node = node;
@@ -377,7 +392,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             Executor completionExecutor,
             Function<List<FetchedMessage>, R> converter) {
         var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, completionExecutor, converter);
-        node.consumers.enter(name, mode, caller, waitNanos);
+        node.consumers.enter(name, mode.leases() ? mode.named(consumer.get()) : mode, caller, waitNanos);
         return caller;
     }
 
@@ -473,7 +488,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     private Worker subscribe(WorkerOptions options, Work<T> work) {
         handle.checkOpen();
-        return node.subscribe(handle, leases, options, work);
+        return node.subscribe(
+                handle, options.name() == null ? leases : withConsumer(options.name()).leases, options, work);
     }
 
     @Override
@@ -487,6 +503,20 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return id > 0
                 && Calls.await(submit(new DeliveryCommand.Delete(name, id))) instanceof Result.Deleted deleted
                 && deleted.existed();
+    }
+
+    @Override
+    public boolean release(long id) {
+        handle.checkOpen();
+        return id > 0
+                && Calls.await(submit(new DeliveryCommand.MakeReady(name, id))) instanceof Result.Requeued released
+                && released.count() == 1;
+    }
+
+    @Override
+    public List<ConsumerStatus> consumers() {
+        awaitReadBarrier();
+        return new Inspection<>(this, node.backend).consumers();
     }
 
     @Override
@@ -552,6 +582,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         node.checkRunning();
     }
 
+    /** See {@link Payloads#withPayload}. */
+    MessageBody withPayload(MessageBody original, T payload) {
+        return payloads.withPayload(original, payload);
+    }
+
     /** Returns the payload size as counted against the queue's limit. */
     int bytesOf(T payload) {
         return payloads.encode(payload, SendOptions.none()).payload().length;
@@ -608,12 +643,21 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException(
                     "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }
-        return new ReplicatedQueue<>(node, name, payloads, deadline, handle, completionExecutor, workerMode, numbering);
+        return new ReplicatedQueue<>(
+                node, name, payloads, deadline, handle, completionExecutor, workerMode, consumer, numbering);
     }
 
     RaftQueue<T> withInlineCallbacks() {
         return new ReplicatedQueue<>(
-                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, Runnable::run, workerMode, numbering);
+                node,
+                name,
+                payloads,
+                Duration.ofNanos(timeoutNanos),
+                handle,
+                Runnable::run,
+                workerMode,
+                consumer,
+                numbering);
     }
 
     RaftQueue<T> withWorkerLease(Duration lease) {
@@ -625,13 +669,35 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 handle,
                 completionExecutor,
                 FetchMode.lease(lease),
+                consumer,
+                numbering);
+    }
+
+    ReplicatedQueue<T> withConsumer(@Nullable String consumerName) {
+        return new ReplicatedQueue<>(
+                node,
+                name,
+                payloads,
+                Duration.ofNanos(timeoutNanos),
+                handle,
+                completionExecutor,
+                workerMode,
+                () -> consumerName,
                 numbering);
     }
 
     RaftQueue<T> numbered(long session, long request) {
         var positions = new AtomicInteger();
         return new ReplicatedQueue<>(
-                node, name, payloads, Duration.ofNanos(timeoutNanos), handle, completionExecutor, workerMode, () -> {
+                node,
+                name,
+                payloads,
+                Duration.ofNanos(timeoutNanos),
+                handle,
+                completionExecutor,
+                workerMode,
+                consumer,
+                () -> {
                     int position = positions.getAndIncrement();
                     return command -> new ClientCommand(session, request, position, command);
                 });

@@ -126,6 +126,11 @@ public sealed interface DeliveryCommand extends Command {
             return read(queue, in, bodies).withConsumer(in.getString(ConsumerName.MAX_LENGTH, "name of a consumer"));
         }
 
+        /** Returns the command without a consumer name, if it is a lease, for members that cannot store one. */
+        public static Command unnamed(Command command) {
+            return command instanceof Lease lease ? lease.withConsumer(null) : command;
+        }
+
         /** Returns a copy with the given consumer name. */
         public Lease withConsumer(@Nullable String name) {
             return new Lease(queue, max, maxBytes, leaseMillis, secret, name);
@@ -372,6 +377,12 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
             return batch.deliveries.requeueEdited(queue, this, batch.slot);
+        }
+
+        /** Not a refusal, which for a command with a body means that the leader's disk had no space for it. */
+        @Override
+        public Result resultForMissingQueue(BatchContext batch) {
+            return new Result.Requeued(0);
         }
     }
 

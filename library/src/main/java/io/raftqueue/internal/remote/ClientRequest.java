@@ -2,10 +2,12 @@ package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.ClientCommand;
+import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand.Lease;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -72,7 +74,14 @@ public sealed interface ClientRequest {
             if (version > VERSION_1) {
                 out.putVarint(firstPosition).putVarint(after);
             }
-            out.putBytes(CommandCodec.encode(batch));
+            out.putBytes(CommandCodec.encode(version > VERSION_1 ? batch : withoutConsumerNames()));
+        }
+
+        private CommandBatch withoutConsumerNames() {
+            List<Command> commands =
+                    batch.commands().stream().map(Lease::unnamed).toList();
+            return new CommandBatch(
+                    CommandCodec.level(commands), batch.node(), batch.epoch(), batch.serial(), commands);
         }
 
         private static Apply read(WireReader in, int version) {
@@ -214,7 +223,7 @@ public sealed interface ClientRequest {
         public void write(WireWriter out, int version) {
             out.putByte(8).putVarint(session).putVarint(request).putString(lease.queue());
             lease.writeNumbers(out::putVarint);
-            out.putVarint(millis);
+            out.putString(lease.consumer() == null ? "" : lease.consumer()).putVarint(millis);
         }
 
         private static AwaitLease read(WireReader in) {
@@ -226,8 +235,14 @@ public sealed interface ClientRequest {
                             in.getSmallNumber("messages to lease"),
                             in.getNumber("bytes to lease"),
                             in.getNumber("lease"),
-                            in.getNumber("secret")),
+                            in.getNumber("secret"),
+                            consumer(in)),
                     in.getNumber("time to wait"));
+        }
+
+        private static @Nullable String consumer(WireReader in) {
+            String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
+            return name.isEmpty() ? null : name;
         }
     }
 

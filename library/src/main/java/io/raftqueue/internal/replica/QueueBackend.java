@@ -75,6 +75,11 @@ public interface QueueBackend extends AutoCloseable {
         return CommandCodec.LEVEL;
     }
 
+    /** Whether a lease may carry a consumer name without being rejected during a rolling upgrade. Never blocks. */
+    default boolean acceptsConsumerNames() {
+        return formatLevel() >= CommandCodec.LEVEL_7;
+    }
+
     /** Completes when everything acknowledged anywhere before this call has been applied here (read index). */
     CompletableFuture<Void> readBarrier(long deadlineNanos);
 

@@ -75,6 +75,11 @@ public interface NodeInternals {
         throw new UnsupportedOperationException("withWorkerLease");
     }
 
+    /** Returns a view of one of this node's queues whose leases carry this name, or none, instead of the process's. */
+    default <T> RaftQueue<T> withConsumer(RaftQueue<T> queue, @Nullable String name) {
+        return queue;
+    }
+
     /**
      * Returns a view of one of this node's queues for a single idempotent request: its commands are applied once, even
      * if the request is retried. Returns null if the node cannot deduplicate requests.

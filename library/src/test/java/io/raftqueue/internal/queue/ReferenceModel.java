@@ -344,6 +344,9 @@ final class ReferenceModel {
             return new Result.Settled(
                     IntStream.range(0, late.deliveries().size()).boxed().toList());
         }
+        if (queue == null && command instanceof DeliveryCommand.RequeueEdited) {
+            return new Result.Requeued(0);
+        }
         if (queue == null && !creates) {
             return new Result.Refused(Result.Refusal.NO_SUCH_QUEUE);
         }

@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
+import io.raftqueue.internal.wire.WireWriter;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
@@ -52,8 +53,9 @@ class ClientProtocolTest {
                         new Envelope(
                                 2,
                                 null,
-                                new ClientRequest.AwaitLease(7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10), 5)),
-                        "02 00 08 07 03 0171 08 09 00 0a 05"));
+                                new ClientRequest.AwaitLease(
+                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w"), 5)),
+                        "02 00 08 07 03 0171 08 09 00 0a 0177 05"));
     }
 
     private static byte[] bytes(String hex) {
@@ -106,5 +108,15 @@ class ClientProtocolTest {
         assertThat(response.encode(1)).isEqualTo(bytes("01 06 04 03683a31" + rest));
         assertThat(response.encode(2)).isEqualTo(bytes("02 06 04 03683a31 016e 01" + CLUSTER_HEX + "05" + rest));
         assertThat(ProtocolResponse.decode(response.encode(2))).isEqualTo(response);
+    }
+
+    @Test
+    void leaseLosesItsConsumerNameInVersion1() {
+        var lease = new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w");
+        var out = new WireWriter(64);
+        new ClientRequest.Apply(new CommandBatch(7, new UUID(0, 7), 0, 3, List.of(lease)), 0, 0).write(out, 1);
+
+        assertThat(out.toByteArray())
+                .isEqualTo(bytes("01 05 0000000000000000 0000000000000007 00 03 00 01 0a 0171 08 09 00 0a"));
     }
 }

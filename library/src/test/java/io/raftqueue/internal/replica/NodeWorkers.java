@@ -147,7 +147,12 @@ final class NodeWorkers {
         submit(
                 at,
                 new DeliveryCommand.Lease(
-                        QUEUE, max, 0, millis == 0 ? 1_500 : millis, at.core.stateWatcher.secret() == 0 ? 7 : 0));
+                        QUEUE,
+                        max,
+                        0,
+                        millis == 0 ? 1_500 : millis,
+                        at.core.stateWatcher.secret() == 0 ? 7 : 0,
+                        max == 1 ? null : "batch-worker"));
     }
 
     private void settleOne(SimulatedMember at, Held one) {

@@ -28,6 +28,8 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
 import java.io.IOException;
 import java.time.Duration;
@@ -70,14 +72,22 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> lease(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease", PayloadMode.PARAMETER);
+        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease", "consumer", PayloadMode.PARAMETER);
         PayloadMode mode = PayloadMode.of(call.uri());
         Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
+        String consumer = call.uri().parameter("consumer");
+        if (consumer != null && !ConsumerName.isValid(consumer)) {
+            throw Problem.MALFORMED.reject("consumer is " + Uri.abbreviate(consumer) + ": it must have 1 to "
+                    + ConsumerName.MAX_LENGTH + " printable ASCII characters");
+        }
         return queues.<Deliveries<EncodedMessage>>receive(
                         call,
                         timeout,
-                        (queue, max, time) ->
-                                lease.isZero() ? queue.leaseAsync(max, time) : queue.leaseAsync(max, time, lease),
+                        (queue, max, time) -> {
+                            RaftQueue<EncodedMessage> named =
+                                    NodeInternals.of(node).withConsumer(queue, consumer);
+                            return lease.isZero() ? named.leaseAsync(max, time) : named.leaseAsync(max, time, lease);
+                        },
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),
                         leased -> leased.all().isEmpty())
                 .thenApply(leased -> leaseResponse(call, queues.queue(call, RELEASE_TIMEOUT), leased.all(), mode));
@@ -318,7 +328,11 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                         message.state() == MessageState.LEASED ? "leasedUntil" : "delayedUntil",
                         message.until() == null ? null : message.until().toString())
                 + field("reason", message.reason() == null ? null : name(message.reason()))
-                + field("error", message.error());
+                + field("error", message.error()) + field("holder", message.holder())
+                + field("blockedBy", message.blockedBy() == 0 ? null : Long.toString(message.blockedBy()))
+                + field(
+                        "diedAt",
+                        message.diedAt() == null ? null : message.diedAt().toString());
     }
 
     private static String field(String name, @Nullable String value) {

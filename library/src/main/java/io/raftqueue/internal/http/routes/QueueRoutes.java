@@ -72,6 +72,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(ADMIN), this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
         new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);
+        new OperatorRoutes(node, this).addTo(routes);
     }
 
     static String name(Call call) {
@@ -100,15 +101,20 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         return Problem.NOT_FOUND.reject("there is no queue " + queue + ": the first send, or PUT, creates it");
     }
 
-    private CompletableFuture<Response> send(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "group", "delay", "ttl");
-        SendOptions options = SendJson.options(call);
+    /** Returns the content type of a request whose body is a payload. */
+    static String contentType(Call call) {
         String declaredType = call.header("Content-Type");
         if (declaredType != null && !CONTENT_TYPE.matcher(declaredType).matches()) {
             throw Problem.MALFORMED.reject("Content-Type is " + Uri.abbreviate(declaredType)
                     + ": it must be at most 255 printable ASCII characters");
         }
-        String contentType = MessageJson.contentType(declaredType, call.body());
+        return MessageJson.contentType(declaredType, call.body());
+    }
+
+    private CompletableFuture<Response> send(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "group", "delay", "ttl");
+        SendOptions options = SendJson.options(call);
+        String contentType = contentType(call);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
         return NodeInternals.of(node)
                 .withInlineCallbacks(queue(call, timeout))

@@ -35,7 +35,8 @@ final class FetchCommands {
         this.mode = mode;
         this.consumers = consumers;
 
-        this.boundedLevel = mode.command(queue, 1, 1, consumers.backend).level();
+        this.boundedLevel =
+                mode.named(null).command(queue, 1, 1, consumers.backend).level();
     }
 
     /**

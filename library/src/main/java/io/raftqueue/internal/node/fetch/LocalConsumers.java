@@ -87,7 +87,10 @@ public final class LocalConsumers {
 
     /** Applies {@code action} to a wait queue, and retries with a new one if it was just retired. */
     private void withCallers(String queue, FetchMode mode, Predicate<WaitingCallers> action) {
-        String key = queue + SEPARATOR + (mode.leases() ? mode.leaseMillis() : "");
+        String key = queue
+                + SEPARATOR
+                + (mode.leases() ? mode.leaseMillis() : "")
+                + (mode.consumer() == null ? "" : SEPARATOR + mode.consumer());
         WaitingCallers callers = waitQueues.get(key);
         while (callers == null || !action.test(callers)) {
             if (callers != null) {

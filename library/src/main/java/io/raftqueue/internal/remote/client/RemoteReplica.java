@@ -230,6 +230,12 @@ public final class RemoteReplica implements QueueBackend {
         return level;
     }
 
+    /** The level is unknown before the first response, so the name is dropped later, where it cannot be used. */
+    @Override
+    public boolean acceptsConsumerNames() {
+        return true;
+    }
+
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return requestStats(null, deadlineNanos);

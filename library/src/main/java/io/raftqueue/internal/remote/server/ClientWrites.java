@@ -73,7 +73,7 @@ final class ClientWrites {
                 CommandChecks.check(command, permissions, options);
                 putBacks.check(command, permissions);
                 allowed.add(new ClientCommand(
-                        request.session(), request.batch().serial(), request.firstPosition() + i, command));
+                        request.session(), request.batch().serial(), request.firstPosition() + i, supported(command)));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
                     sentTo.add(command.queue());
                 }
@@ -142,10 +142,15 @@ final class ClientWrites {
     }
 
     /** The session is opened only now, so that idle clients hold none. */
-    private static List<Command> leaseCommands(ClientRequest.AwaitLease request) {
+    private List<Command> leaseCommands(ClientRequest.AwaitLease request) {
         return List.of(
                 noOp(request.session(), 1, request.lease().queue()),
-                new ClientCommand(request.session(), request.request(), 0, request.lease()));
+                new ClientCommand(request.session(), request.request(), 0, supported(request.lease())));
+    }
+
+    /** Leases must keep working during a rolling upgrade, so they lose their names until all members can store them. */
+    private Command supported(Command command) {
+        return backend.acceptsConsumerNames() ? command : DeliveryCommand.Lease.unnamed(command);
     }
 
     CompletableFuture<ProtocolResponse> fence(ClientRequest.Fence request, ClientPermissions permissions) {
