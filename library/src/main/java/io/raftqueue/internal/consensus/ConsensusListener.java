@@ -32,6 +32,11 @@ public interface ConsensusListener {
         return false;
     }
 
+    /** Returns the time to record with a restore, in epoch milliseconds, or 0 if a member may be unable to read it. */
+    default long restoreTime() {
+        return 0;
+    }
+
     /** Called when this leader's no-op is committed. From then on it serves reads and accepts configuration changes. */
     void serving(long term);
 

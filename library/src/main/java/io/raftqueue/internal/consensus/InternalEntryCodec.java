@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   u8 version = 1
  *   u8 kind      0 no-op (nothing follows); 2 no-op with the wall clock: i64 offset from cluster time, in ms;
- *                3 the same, and the members were restored from backups; 1 configuration:
+ *                3 the same, and the members were restored from backups; 4 as 3, then i64 time of the restore, in epoch ms;
+ *                1 configuration:
  *   16 cluster id, u16 members, each: 16 incarnation, u8 voter, and id, raft address, http address as u16 length + UTF-8
  * </pre>
  */
@@ -24,7 +25,9 @@ public final class InternalEntryCodec {
     private static final byte CONFIGURATION = 1;
     private static final byte WALL_CLOCK = 2;
     private static final byte RESTORED = 3;
+    private static final byte RESTORED_AT = 4;
     private static final int WALL_CLOCK_BYTES = 10;
+    private static final int RESTORED_AT_BYTES = 18;
     private static final int CLUSTER_ID_OFFSET = 2;
 
     private InternalEntryCodec() {}
@@ -49,9 +52,31 @@ public final class InternalEntryCodec {
                 .toByteArray();
     }
 
-    /** Whether the payload is a {@link #wallClockNoOp} that marks a restore from backups. */
+    /**
+     * Returns the payload of a {@link #wallClockNoOp} that marks a restore and carries its time. Requires all members to
+     * support format level 7.
+     *
+     * @param epochMillis positive
+     */
+    public static byte[] restoredAtNoOp(long offsetMillis, long epochMillis) {
+        return new WireWriter(RESTORED_AT_BYTES)
+                .putByte(VERSION)
+                .putByte(RESTORED_AT)
+                .putLong(offsetMillis)
+                .putLong(epochMillis)
+                .toByteArray();
+    }
+
+    /** Returns the time in a {@link #restoredAtNoOp} payload, or 0 for any other payload. */
+    public static long restoredAt(byte[] payload) {
+        return payload.length == RESTORED_AT_BYTES && payload[1] == RESTORED_AT
+                ? new WireReader("internal entry", payload, WALL_CLOCK_BYTES, RESTORED_AT_BYTES).getLong()
+                : 0;
+    }
+
+    /** Whether the payload marks a restore from backups. */
     public static boolean marksRestore(byte[] payload) {
-        return payload.length == WALL_CLOCK_BYTES && payload[1] == RESTORED;
+        return (payload.length == WALL_CLOCK_BYTES && payload[1] == RESTORED) || restoredAt(payload) > 0;
     }
 
     /** Returns the offset in a {@link #wallClockNoOp} payload, or -1 for any other payload. */
@@ -113,9 +138,12 @@ public final class InternalEntryCodec {
         int kind = in.getByte();
         Configuration result = switch (kind) {
             case NO_OP -> null;
-            case WALL_CLOCK, RESTORED -> {
+            case WALL_CLOCK, RESTORED, RESTORED_AT -> {
                 if (in.getLong() < 0) {
                     throw in.malformed("a negative wall clock offset");
+                }
+                if (kind == RESTORED_AT && in.getLong() <= 0) {
+                    throw in.malformed("a restore without a time");
                 }
                 yield null;
             }

@@ -55,9 +55,14 @@ final class Leadership {
         Configuration members = server.configuration();
         long wallClock = members == null ? -1 : server.listener.wallClock(members);
         boolean restored = members != null && server.listener.wasRestoredFromBackup();
-        return wallClock < 0 && !restored
-                ? InternalEntryCodec.noOp()
-                : InternalEntryCodec.wallClockNoOp(Math.max(0, wallClock - server.time.last()), restored);
+        if (wallClock < 0 && !restored) {
+            return InternalEntryCodec.noOp();
+        }
+        long offset = Math.max(0, wallClock - server.time.last());
+        long restoredAt = restored ? server.listener.restoreTime() : 0;
+        return restoredAt > 0
+                ? InternalEntryCodec.restoredAtNoOp(offset, restoredAt)
+                : InternalEntryCodec.wallClockNoOp(offset, restored);
     }
 
     /**

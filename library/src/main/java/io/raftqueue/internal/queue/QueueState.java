@@ -125,9 +125,15 @@ public final class QueueState {
      * Called after the members were restored from backups. Everything since the backup is lost, but consumers may still
      * hold ids and receipts from that period. New messages and queues therefore get ids far above any issued before,
      * and old receipts become invalid. Existing messages keep their ids.
+     *
+     * @param epochMillis the time of the restore, from which the ids are derived, so that restoring the same backup
+     *     again gives higher ones; 0 if the entry has no time, as before level 7
      */
-    public void onRestoredFromBackup() {
-        queues.onRestoredFromBackup(time);
+    public void onRestoredFromBackup(long epochMillis) {
+        if (epochMillis > 0 && queues.level() < CommandCodec.LEVEL_7) {
+            queues.upgradeTo(CommandCodec.LEVEL_7);
+        }
+        queues.onRestoredFromBackup(time, epochMillis);
     }
 
     /** Returns the highest format level applied so far: see {@link CommandBatch#level}. */

@@ -16,10 +16,19 @@ import org.jspecify.annotations.Nullable;
 /** Holds the queues by name and applies the commands of a batch to them. */
 final class Queues {
     /**
-     * The ids skipped on a restore: more than a queue issues between two backups. JavaScript represents integers
-     * exactly up to 2^53, which allows two million restores.
+     * The ids skipped on a restore whose time is unknown or implausible: more than a queue issues between two backups.
+     * JavaScript represents integers exactly up to 2^53, which allows a million such restores.
      */
     private static final long RESTORE_ID_GAP = 1L << 32;
+
+    /** The start of 2025, from which the ids after a restore are counted. */
+    private static final long RESTORE_EPOCH_MILLIS = 1_735_689_600_000L;
+
+    /** More than a queue issues in a millisecond on average, so that ids never catch up with the clock. */
+    private static final long RESTORE_IDS_PER_MILLI = 1_024;
+
+    /** Caps these ids at 2^52, which is reached after 139 years. */
+    private static final long MAX_RESTORE_MILLIS = (1L << 52) / RESTORE_IDS_PER_MILLI;
 
     /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, QueueData> byName = new TreeMap<>();
@@ -233,15 +242,21 @@ final class Queues {
     }
 
     /** See {@link QueueState#onRestoredFromBackup}. */
-    void onRestoredFromBackup(long time) {
+    void onRestoredFromBackup(long time, long epochMillis) {
+        long idByClock =
+                RESTORE_IDS_PER_MILLI * Math.min(MAX_RESTORE_MILLIS, Math.max(0, epochMillis - RESTORE_EPOCH_MILLIS));
         nextUid += RESTORE_ID_GAP;
-        idFloor += RESTORE_ID_GAP;
-        byName.values().forEach(queue -> queue.skipIds(RESTORE_ID_GAP));
+        idFloor += restoreGap(idFloor, idByClock);
+        byName.values().forEach(queue -> queue.skipIds(restoreGap(queue.nextId(), idByClock)));
         if (secret != 0) { // derive a secret that cannot be guessed without the previous one
-            long mixed = (secret ^ time) * 0x9E3779B97F4A7C15L;
+            long mixed = (secret ^ time ^ epochMillis) * 0x9E3779B97F4A7C15L;
             mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
             secret = 1 + ((mixed ^ (mixed >>> 32)) >>> 2);
         }
+    }
+
+    private static long restoreGap(long nextId, long idByClock) {
+        return idByClock > nextId ? idByClock - nextId : RESTORE_ID_GAP;
     }
 
     void write(WireWriter out) {

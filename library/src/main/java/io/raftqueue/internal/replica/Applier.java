@@ -146,7 +146,7 @@ final class Applier {
         }
         state.advance(entry.index(), entry.time());
         if (InternalEntryCodec.marksRestore(entry.payload())) {
-            state.onRestoredFromBackup();
+            state.onRestoredFromBackup(InternalEntryCodec.restoredAt(entry.payload()));
         }
         Configuration configuration = InternalEntryCodec.decode(entry.payload());
         if (configuration != null) {

@@ -388,6 +388,11 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     }
 
     @Override
+    public long restoreTime() {
+        return restoreMarker.timeToRecord();
+    }
+
+    @Override
     public void serving(long term) {
         readyFrom = consensus.commitIndex();
     }

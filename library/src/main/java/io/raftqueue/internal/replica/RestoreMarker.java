@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.PeerMessage;
+import io.raftqueue.internal.queue.CommandCodec;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +67,13 @@ final class RestoreMarker {
     /** Whether the restore has yet to be recorded in the state. False until every member can read such an entry. */
     boolean needsRecording() {
         return (marked || notified) && core.wallClock.isSupportedByAll();
+    }
+
+    /** Returns this machine's wall clock time, or 0 until every member is known to read an entry that carries it. */
+    long timeToRecord() {
+        return core.membership.formatLevel() >= CommandCodec.LEVEL_7
+                ? core.stalls.latest().wallMillis()
+                : 0;
     }
 
     /** Called when an entry of that term has recorded the restore, or a snapshot of that term was installed. */

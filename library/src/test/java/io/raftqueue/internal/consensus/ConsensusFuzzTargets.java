@@ -33,13 +33,18 @@ public final class ConsensusFuzzTargets {
                                 configuration,
                                 InternalEntryCodec.noOp(),
                                 InternalEntryCodec.wallClockNoOp(7, false),
-                                InternalEntryCodec.wallClockNoOp(7, true)),
+                                InternalEntryCodec.wallClockNoOp(7, true),
+                                InternalEntryCodec.restoredAtNoOp(7, 9)),
                         ConsensusFuzzTargets::internalEntry,
                         IllegalArgumentException.class));
     }
 
     private static byte[] internalEntry(byte[] bytes) {
         Configuration configuration = InternalEntryCodec.decode(bytes);
+        if (InternalEntryCodec.restoredAt(bytes) > 0) {
+            return InternalEntryCodec.restoredAtNoOp(
+                    InternalEntryCodec.wallClockOffset(bytes), InternalEntryCodec.restoredAt(bytes));
+        }
         if (InternalEntryCodec.wallClockOffset(bytes) >= 0) {
             return InternalEntryCodec.wallClockNoOp(
                     InternalEntryCodec.wallClockOffset(bytes), InternalEntryCodec.marksRestore(bytes));

@@ -138,6 +138,13 @@ class RaftMessageCodecTest {
         assertThat(InternalEntryCodec.decode(restored)).isNull();
         assertThat(InternalEntryCodec.wallClockOffset(restored)).isEqualTo(86_400_000);
         assertThat(InternalEntryCodec.marksRestore(restored)).isTrue();
+        assertThat(InternalEntryCodec.restoredAt(restored)).isZero();
+        byte[] restoredAt = HexFormat.of().parseHex("01040000000005265c000000000000000009");
+        assertThat(InternalEntryCodec.restoredAtNoOp(86_400_000, 9)).isEqualTo(restoredAt);
+        assertThat(InternalEntryCodec.decode(restoredAt)).isNull();
+        assertThat(InternalEntryCodec.wallClockOffset(restoredAt)).isEqualTo(86_400_000);
+        assertThat(InternalEntryCodec.marksRestore(restoredAt)).isTrue();
+        assertThat(InternalEntryCodec.restoredAt(restoredAt)).isEqualTo(9);
         assertThatThrownBy(() -> InternalEntryCodec.decode(new byte[] {2, 0})).hasMessageContaining("version 2");
         assertThatThrownBy(() -> InternalEntryCodec.decode(Arrays.copyOf(bytes, bytes.length - 1)))
                 .hasMessageContaining("too early");

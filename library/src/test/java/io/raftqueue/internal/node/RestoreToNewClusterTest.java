@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -67,6 +69,26 @@ class RestoreToNewClusterTest {
             assertThat(old.node(1).status().members()).hasSize(1);
             next.stop(1);
             next.start(1).awaitReady(TIMEOUT);
+        }
+    }
+
+    @Test
+    void restoringOneBackupTwiceReusesNoId() throws Exception {
+        var bytes = new ByteArrayOutputStream();
+        try (var old = new ClusterFixture(directory.resolve("old"), 1)) {
+            old.bootstrap();
+            old.queue(1).send("a");
+            old.node(1).backup(bytes);
+        }
+        long last = 1;
+        for (String attempt : List.of("first", "second")) {
+            try (var next = new ClusterFixture(directory.resolve(attempt), 1)) {
+                NodeDirectory.at(next.directory(1)).restore(new ByteArrayInputStream(bytes.toByteArray()));
+                next.start(1).awaitReady(TIMEOUT);
+                List<Long> ids = next.queue(1).sendAll(Collections.nCopies(1_000, attempt));
+                assertThat(ids.get(0)).as(attempt).isGreaterThan(last).isLessThan(1L << 53);
+                last = ids.get(999);
+            }
         }
     }
 

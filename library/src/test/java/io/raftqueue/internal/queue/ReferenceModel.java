@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -190,10 +191,13 @@ final class ReferenceModel {
     }
 
     /** Simulates a restore from backups. */
-    void onRestoredFromBackup() {
+    void onRestoredFromBackup(long epochMillis) {
+        long byClock =
+                1_024 * (epochMillis - Instant.parse("2025-01-01T00:00:00Z").toEpochMilli());
         uids += RESTORE_ID_GAP;
-        floor += RESTORE_ID_GAP;
-        queues.values().forEach(queue -> queue.nextId += RESTORE_ID_GAP);
+        floor = byClock > floor ? byClock : floor + RESTORE_ID_GAP;
+        queues.values()
+                .forEach(queue -> queue.nextId = byClock > queue.nextId ? byClock : queue.nextId + RESTORE_ID_GAP);
     }
 
     /** Advances to a new entry and expires everything that is due. */

@@ -200,11 +200,12 @@ class StateModelTest {
         }
 
         private void restoreFromBackups() {
+            long epochMillis = index % 3 == 0 ? 0 : 1_800_000_000_000L + time();
             for (QueueState item : List.of(state, restored)) {
                 item.advanceWallClock(0);
-                item.onRestoredFromBackup();
+                item.onRestoredFromBackup(epochMillis);
             }
-            model.onRestoredFromBackup();
+            model.onRestoredFromBackup(epochMillis);
             state.allStats().forEach(now -> statsByQueue.put(now.name(), now));
         }
 

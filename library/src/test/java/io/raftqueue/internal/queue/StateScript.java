@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -68,7 +69,10 @@ final class StateScript implements Changes {
             case "gap" -> apply(encode(epoch(), Long.parseLong(arguments.get(0)), List.of("send q lost")));
             case "members" -> members(arguments);
             case "restored" -> {
-                state.onRestoredFromBackup();
+                state.onRestoredFromBackup(
+                        arguments.isEmpty()
+                                ? 0
+                                : Instant.parse(arguments.get(0)).toEpochMilli());
                 yield "ok";
             }
             case "figures" -> figures(arguments.get(0));
