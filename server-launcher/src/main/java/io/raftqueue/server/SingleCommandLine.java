@@ -6,6 +6,7 @@ import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.TrainingRunCommand;
 import io.raftqueue.server.client.admin.BackupCommand;
 import io.raftqueue.server.client.admin.MembersCommand;
+import io.raftqueue.server.client.admin.MessageCommands;
 import io.raftqueue.server.client.admin.QueueCommands;
 import io.raftqueue.server.client.messages.ErrorsCommand;
 import io.raftqueue.server.client.messages.ImportCommand;
@@ -56,6 +57,10 @@ final class SingleCommandLine implements ServerOptions.Program {
             PeekCommand.Dead.class,
             ErrorsCommand.class,
             QueueCommands.Requeue.class,
+            MessageCommands.Edit.class,
+            MessageCommands.Release.class,
+            MessageCommands.Remove.class,
+            MessageCommands.Consumers.class,
             QueueCommands.Move.class,
             QueueCommands.Purge.class,
             QueueCommands.Delete.class,

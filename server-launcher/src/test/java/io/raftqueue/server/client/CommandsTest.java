@@ -95,6 +95,28 @@ class CommandsTest {
     }
 
     @Test
+    void operatorRepairsSingleMessages() throws InterruptedException {
+        RaftQueue<String> repairs = node.queue("repairs", PayloadCodec.string());
+        repairs.sendAll(List.of("typo", "stuck"));
+        repairs.lease().reject("cannot parse");
+        assertThat(queue("consumers", "repairs").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        var unused = repairs.lease();
+
+        assertThat(queue("consumers", "repairs").out())
+                .contains("\"name\":\"" + ProcessHandle.current().pid(), "\"leased\":1,\"firstId\":\"2\"");
+        assertThat(queue("remove", "repairs", "2", "--yes").err()).contains("is leased");
+        assertThat(queue("release", "repairs", "2").lines()).containsExactly("{\"released\":1}");
+        assertThat(queue("remove", "repairs", "2", "--yes").lines()).containsExactly("{\"removed\":1}");
+        assertThat(queue("release", "repairs", "2").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(queue("release", "repairs", "0").code()).isEqualTo(CommandFailure.USAGE);
+
+        assertThat(queueWithStdin("", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.USAGE);
+        assertThat(queueWithStdin("{\"n\":1}", "edit", "repairs", "1").lines()).containsExactly("{\"requeued\":1}");
+        assertThat(queueWithStdin("again", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(bodies("repairs")).containsExactly("{\"n\":1}");
+    }
+
+    @Test
     void sendHandlesBomCrlfAndBlankLines() {
         assertThat(queueWithStdin("\ufeff{\"a\": 1.50e+300}\r\n\r\nplain \"text\"\n[1,", "send", "lines")
                         .out())

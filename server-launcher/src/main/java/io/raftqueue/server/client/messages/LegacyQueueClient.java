@@ -209,7 +209,7 @@ final class LegacyQueueClient implements QueueClient {
     }
 
     @Override
-    public Worker subscribe(String queue, int concurrency, Duration lease, Job job) {
+    public Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job) {
         var worker = new PollingWorker(queue, lease, job);
         for (int i = 0; i < concurrency; i++) {
             worker.addThread();

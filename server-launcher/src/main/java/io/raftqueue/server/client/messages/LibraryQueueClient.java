@@ -257,12 +257,14 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
-    public Worker subscribe(String queue, int concurrency, Duration lease, Job job) {
+    public Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job) {
         RaftQueue<EncodedMessage> handle = handle(queue);
         var options = WorkerOptions.of(concurrency).maxRun(MAX_RUN).drain(DRAIN);
         return NodeInternals.of(handle.node())
                 .withWorkerLease(handle, lease)
-                .subscribe(options, delivery -> settle(handle, delivery, job.run(Leased.of(delivery))));
+                .subscribe(
+                        name == null ? options : options.name(name),
+                        delivery -> settle(handle, delivery, job.run(Leased.of(delivery))));
     }
 
     private static void settle(

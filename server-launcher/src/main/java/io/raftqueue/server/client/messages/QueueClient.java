@@ -77,8 +77,12 @@ public interface QueueClient extends AutoCloseable {
     /** Removes the messages or the dead letters, and returns their number. */
     long purge(String queue, boolean dead) throws InterruptedException;
 
-    /** Starts a worker that extends its leases for as long as its jobs run. */
-    Worker subscribe(String queue, int concurrency, Duration lease, Job job);
+    /**
+     * Starts a worker that extends its leases for as long as its jobs run.
+     *
+     * @param name the name that operators see, or null for the default
+     */
+    Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job);
 
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.server.client.ClusterClient;
@@ -104,6 +105,12 @@ public final class WorkCommand extends SingleQueueCommand {
             description = "Stop a command that runs longer than this. Default: 1h.")
     private String timeoutText = "1h";
 
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "The name shown by \"queue consumers\". Default: process id and host, such as 4711@web-1.")
+    private @Nullable String name;
+
     @Option(names = "--until-empty", description = "Exit when no message is ready.")
     private boolean untilEmpty;
 
@@ -145,6 +152,10 @@ public final class WorkCommand extends SingleQueueCommand {
     public @Nullable Integer call() throws InterruptedException {
         Duration lease = OptionValue.duration("--lease", leaseText, TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE);
         Duration timeout = OptionValue.duration("--timeout", timeoutText, MIN_TIMEOUT, MAX_TIMEOUT);
+        if (name != null && !ConsumerName.isValid(name)) {
+            throw CommandFailure.usage(
+                    "--name is invalid: use 1 to " + ConsumerName.MAX_LENGTH + " printable ASCII characters");
+        }
         if (parallel < 1) {
             throw CommandFailure.usage("--parallel=" + parallel + " is invalid: use 1 or more");
         }
@@ -207,7 +218,7 @@ public final class WorkCommand extends SingleQueueCommand {
         var workers = new ArrayList<Worker>();
         try {
             for (int remaining = parallel; remaining > 0; remaining -= MAX_CONCURRENCY) {
-                workers.add(client.subscribe(queue, Math.min(remaining, MAX_CONCURRENCY), lease, job));
+                workers.add(client.subscribe(queue, Math.min(remaining, MAX_CONCURRENCY), lease, name, job));
             }
             while (!stop.await(untilEmpty ? IDLE_CHECK_MILLIS : HEALTH_CHECK_MILLIS, MILLISECONDS)) {
                 if (isIdle(client, workers) && untilEmpty) {

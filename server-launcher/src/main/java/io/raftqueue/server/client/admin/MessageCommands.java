@@ -1,0 +1,173 @@
+package io.raftqueue.server.client.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.SingleQueueCommand;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Confirmation;
+import io.raftqueue.server.client.terminal.Output;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that repair single messages and show who holds them. */
+public final class MessageCommands {
+    private static final String EXIT_CODES = "Exit codes: 0 on success; 1 on failure; 2 on a usage error;";
+
+    private MessageCommands() {}
+
+    /** A command whose arguments are a queue and the id of one of its messages. */
+    abstract static class SingleMessageCommand extends SingleQueueCommand {
+        @Parameters(
+                index = "1",
+                paramLabel = "ID",
+                description = "Message id, as shown by \"queue peek\" or \"queue dead\".")
+        long id;
+
+        @Mixin
+        final ServerOptions server = new ServerOptions();
+
+        /** Validates the arguments, and returns the path of the message in this collection of its queue. */
+        String path(String collection) {
+            if (id < 1) {
+                throw CommandFailure.usage(
+                        id + " is not a valid message id: \"queue peek " + queue + "\" lists the ids");
+            }
+            return ClusterClient.queue(queue) + "/" + collection + "/" + id;
+        }
+
+        /** Sends the request, and prints the result as a JSON field or as a sentence. */
+        int execute(ClusterClient.Request request, String field, String outcome) throws InterruptedException {
+            var unused = request.json();
+            Output out = server.output();
+            out.printResult(
+                    out.isJson()
+                            ? JsonNodeFactory.instance
+                                    .objectNode()
+                                    .put(field, 1)
+                                    .toString()
+                            : "message " + id + " " + outcome);
+            return 0;
+        }
+    }
+
+    /** Corrects a dead letter. */
+    @Command(
+            name = "edit",
+            customSynopsis = "queue edit QUEUE ID [--content-type=TYPE] [OPTIONS] < PAYLOAD",
+            description = "Replace a dead letter's payload with stdin and requeue it, in one atomic step. The message "
+                    + "keeps its id, key, group and headers.",
+            footer = {"", EXIT_CODES, "3 if there is no such dead letter."})
+    public static final class Edit extends SingleMessageCommand {
+        @Option(
+                names = "--content-type",
+                paramLabel = "TYPE",
+                description = "Content type, such as text/csv. Default: detected from the payload.")
+        private @Nullable String contentType;
+
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            String path = path("dead") + "/requeue";
+            byte[] payload = readPayload();
+            ClusterClient.Request request = server.connect()
+                    .skipUnresponsive()
+                    .post(path)
+                    .header("Content-Type", contentType == null ? "*/*" : contentType)
+                    .body(payload);
+            return execute(request, "requeued", "is edited and ready again");
+        }
+
+        private byte[] readPayload() {
+            byte[] payload;
+            try {
+                payload = System.in.readNBytes(CommandCodec.MAX_BATCH_BYTES + 1);
+            } catch (IOException e) {
+                throw CommandFailure.runtime("stdin cannot be read: " + CommandFailure.oneLine(e));
+            }
+            if (payload.length == 0) {
+                throw CommandFailure.usage("stdin is empty: pass the new payload, or run \"queue requeue " + queue + " "
+                        + id + "\" to keep the old one");
+            } else if (payload.length > CommandCodec.MAX_BATCH_BYTES) {
+                throw CommandFailure.usage(
+                        "stdin has more than " + CommandCodec.MAX_BATCH_BYTES + " bytes: it must be a single payload");
+            }
+            return payload;
+        }
+    }
+
+    /** Ends a delay or a lease. */
+    @Command(
+            name = "release",
+            customSynopsis = "queue release QUEUE ID [OPTIONS]",
+            description =
+                    "Make a delayed or leased message ready now. A consumer that holds it is not stopped, but can "
+                            + "no longer acknowledge it.",
+            footer = {"", EXIT_CODES, "3 if the message is gone or a dead letter."})
+    public static final class Release extends SingleMessageCommand {
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            String path = path("messages") + "/release";
+            return execute(server.connect().skipUnresponsive().post(path), "released", "is ready");
+        }
+    }
+
+    /** Deletes one message. */
+    @Command(
+            name = "remove",
+            customSynopsis = "queue remove QUEUE ID [--yes] [OPTIONS]",
+            description = "Delete one message or dead letter. To delete a leased message, pause the queue and run "
+                    + "\"queue release\" first.",
+            footer = {"", EXIT_CODES, "3 if there is no such message."})
+    public static final class Remove extends SingleMessageCommand {
+        @Mixin
+        private final Confirmation question = new Confirmation();
+
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            String path = path("messages");
+            question.confirm("remove message " + id + " from " + queue + "?");
+            return execute(server.connect().skipUnresponsive().delete(path), "removed", "is removed");
+        }
+    }
+
+    /** Lists the holders of leases. */
+    @Command(
+            name = "consumers",
+            customSynopsis = "queue consumers QUEUE [OPTIONS]",
+            description = "List the consumers that hold leases now. Idle consumers are not listed.",
+            footer = {"", EXIT_CODES, "3 if no message is leased."})
+    public static final class Consumers extends SingleQueueCommand {
+        @Mixin
+        private final ServerOptions server = new ServerOptions();
+
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            String path = ClusterClient.queue(queue) + "/consumers";
+            JsonNode consumers = server.connect().get(path).json().path("consumers");
+            if (consumers.isEmpty()) {
+                throw CommandFailure.notFound(
+                        "no message of queue " + queue + " is leased: its consumers are idle or not running");
+            }
+            Output out = server.output();
+            var rows = new ArrayList<List<String>>();
+            for (JsonNode consumer : consumers) {
+                out.json(consumer);
+                rows.add(List.of(
+                        Output.orDash(consumer.path("name").asText()),
+                        Output.orDash(consumer.path("member").asText()),
+                        consumer.path("leased").asText(),
+                        consumer.path("firstId").asText()));
+            }
+            out.table(List.of("NAME", "NODE", "LEASED", "FIRST ID"), rows);
+            return 0;
+        }
+    }
+}
