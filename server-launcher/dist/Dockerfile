@@ -1,6 +1,7 @@
-# A RaftQueue node as a container. From server-launcher, after `mvn package`:
+# A RaftQueue node as a container. From server-launcher, after `mvn package`; in the unpacked archive, add
+# --build-arg JAR=queue.jar to the first command:
 #
-#   docker build -f dist/Dockerfile -t raftqueue .
+#   docker build -f dist/Dockerfile -t raftqueue -t raftqueue:0.3.0 .
 #   docker network create queues
 #   docker run --rm -v config:/config raftqueue certs -cluster=shop node01=node01 node02=node02 node03=node03
 #   docker run --rm -v config:/config raftqueue token ops admin        # prints an operator token, once
@@ -17,7 +18,8 @@
 FROM eclipse-temurin:21-jre
 
 RUN useradd --system --uid 10001 raftqueue && install -d -o raftqueue -m 0700 /data /config
-COPY target/queue.jar dist/jit.options /opt/
+ARG JAR=target/queue.jar
+COPY $JAR dist/jit.options /opt/
 
 # Class loading dominates startup, so build a class data sharing (CDS) archive.
 RUN java -XX:ArchiveClassesAtExit=/opt/queue.jsa -jar /opt/queue.jar demo --once

@@ -22,6 +22,13 @@ class DistTest {
         return Files.readString(Path.of("dist", name));
     }
 
+    /** Returns the project's version. */
+    static String version() throws IOException {
+        Matcher version = Pattern.compile("<version>(.+)</version>").matcher(Files.readString(Path.of("pom.xml")));
+        assertThat(version.find()).isTrue();
+        return version.group(1);
+    }
+
     @Test
     void containersHaveNetworkAndNumericUser() throws Exception {
         String dockerfile = file("Dockerfile");

@@ -37,8 +37,8 @@ class ScriptIT {
         line.addAll(List.of(arguments));
         var builder =
                 new ProcessBuilder(line).directory(workingDirectory.toFile()).redirectErrorStream(true);
-        builder.environment().putAll(environment);
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+        builder.environment().putAll(environment);
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         return new CommandResult(process.waitFor(), output);
@@ -133,6 +133,78 @@ class ScriptIT {
                 "-jmx=b");
         assertThat(node.output()).contains("-jmx needs -tls");
         assertThat(node.code()).isEqualTo(CommandFailure.USAGE);
+    }
+
+    /** The archive is built by {@code mvn package}. */
+    @Test
+    void archiveRunsWhereverItIsUnpacked() throws Exception {
+        String name = "raftqueue-" + DistTest.version();
+        Path parent = Files.createDirectory(workingDirectory.resolve("my programs"));
+        String archive = Path.of("target", name + ".tar.gz").toAbsolutePath().toString();
+        assertThat(run(Path.of("tar"), "-xzf", archive, "-C", parent.toString()))
+                .isEqualTo(new CommandResult(0, ""));
+        Path home = parent.resolve(name);
+        assertThat(home.toFile().list()).containsExactlyInAnyOrder("queue", "queue.jar", "dist", "LICENSE");
+        assertThat(home.resolve("dist").toFile().list())
+                .containsExactlyInAnyOrder(Path.of("dist").toFile().list());
+        assertThat(Files.readString(Path.of("docs/install.md"))).contains("tar -xzf " + name + ".tar.gz");
+
+        assertThat(run(home.resolve("queue"), "--version").output()).startsWith("RaftQueue " + DistTest.version());
+
+        // A relative link in a directory that is itself a link, as /bin is on many systems.
+        Path bin = Files.createDirectory(parent.resolve("bin"));
+        Files.createSymbolicLink(bin.resolve("queue"), Path.of("..", name, "queue"));
+        Path linkedBin = Files.createSymbolicLink(workingDirectory.resolve("bin"), bin);
+        CommandResult node = run(
+                Map.of("XDG_CACHE_HOME", "/dev/null", "JAVA_TOOL_OPTIONS", "-XX:+PrintCommandLineFlags"),
+                linkedBin.resolve("queue"),
+                "-id=a",
+                "-leader",
+                "-jmx=b");
+        assertThat(node.output()).contains("-XX:MaxInlineLevel=5").contains("-jmx needs -tls");
+    }
+
+    /** They may open a port, such as the JVM's own for JMX, that the node is about to need. */
+    @ParameterizedTest
+    @ValueSource(strings = {"-id=a", "status"})
+    void trainingRunDoesNotInheritJvmOptions(String argument) throws Exception {
+        Path java = Files.createDirectory(workingDirectory.resolve("bin")).resolve("java");
+        Files.writeString(java, """
+                #!/bin/sh
+                case $* in
+                  *demo* | *rehearse*) run=training ;;
+                  *) run=command ;;
+                esac
+                printf %s "$JAVA_TOOL_OPTIONS$JDK_JAVA_OPTIONS$_JAVA_OPTIONS" >$run.tmp && mv $run.tmp $run
+                exit 1
+                """);
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+
+        run(
+                Map.of(
+                        "JAVA_HOME", workingDirectory.toString(),
+                        "XDG_CACHE_HOME", workingDirectory.toString(),
+                        "JAVA_TOOL_OPTIONS", "-Da",
+                        "JDK_JAVA_OPTIONS", "-Db",
+                        "_JAVA_OPTIONS", "-Dc"),
+                SCRIPT,
+                argument);
+
+        assertThat(workingDirectory.resolve("command")).hasContent("-Da-Db-Dc");
+        Path training = workingDirectory.resolve("training");
+        await().atMost(NodeProcess.TIMEOUT).until(() -> Files.exists(training));
+        assertThat(training).isEmptyFile();
+    }
+
+    /** Renaming the flags makes them as unknown to this JVM as they are to one that was built without C2. */
+    @Test
+    void jitOptionsThatTheJvmLacksAreIgnored() throws Exception {
+        Files.writeString(
+                workingDirectory.resolve("jit.options"),
+                DistTest.file("jit.options").replaceAll("(?m)^-XX:(\\w+)=", "-XX:No$1="));
+
+        assertThat(run(Path.of(NodeProcess.JAVA), "@jit.options", "-version").code())
+                .isZero();
     }
 
     @Test
