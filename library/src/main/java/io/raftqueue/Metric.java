@@ -201,14 +201,25 @@ public final class Metric {
         return all;
     }
 
-    /** Returns the node's live metrics that have the given labels. */
-    static Stream<Metric> of(RaftNode node, List<String> labels) {
+    /**
+     * Returns the node's live metrics that have the given labels.
+     *
+     * @param baselines what the counters of queues count from
+     */
+    static Stream<Metric> of(RaftNode node, List<String> labels, CounterBaselines baselines) {
         if (labels.isEmpty()) {
-            return NODE_METRICS.stream().map(kind -> kind.of(node::status, labels));
+            Supplier<NodeStatus> status = () -> {
+                baselines.tryStart(); // whoever sees a ready node also sees all later changes counted
+                return node.status();
+            };
+            return NODE_METRICS.stream().map(kind -> kind.of(status, labels));
         }
         String name = labels.get(1);
         return labels.get(0).equals("queue")
-                ? QUEUE_METRICS.stream().map(kind -> kind.of(() -> node.queueStats(name), labels))
+                ? QUEUE_METRICS.stream()
+                        .map(kind -> kind.counter()
+                                ? new Metric(kind, labels, () -> baselines.increase(name, kind.value()))
+                                : kind.of(() -> node.queueStats(name), labels))
                 : MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, name), labels));
     }
 
@@ -223,7 +234,8 @@ public final class Metric {
 
     /**
      * Registers all metrics of a node and keeps the registry in sync as queues and members are added and removed. Each
-     * metric is strongly reachable until it is removed, so the registry may hold it weakly.
+     * metric is strongly reachable until it is removed, so the registry may hold it weakly. Counters start at 0, when this
+     * method is called or, if that is later, when the node becomes ready.
      *
      * @param register registers a metric and returns the registry's handle for it. Called during this method, and later
      *     on one of the node's threads
@@ -234,6 +246,7 @@ public final class Metric {
             RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
         var binding = new MetricsBinding<M>(node, register, remove);
         node.addListener(binding);
+        binding.baselines.start();
         binding.sync();
         return binding::close;
     }

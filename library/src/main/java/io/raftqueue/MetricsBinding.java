@@ -12,6 +12,7 @@ import java.util.function.Function;
 
 /** Keeps an application's metrics registry in sync with a node. See {@link Metric#follow}. */
 final class MetricsBinding<M> implements NodeListener {
+    final CounterBaselines baselines;
     private final RaftNode node;
     private final Function<? super Metric, ? extends M> register;
     private final Consumer<? super M> remove;
@@ -30,6 +31,7 @@ final class MetricsBinding<M> implements NodeListener {
 
     MetricsBinding(RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
         this.node = node;
+        this.baselines = new CounterBaselines(node);
         this.register = register;
         this.remove = remove;
     }
@@ -41,13 +43,19 @@ final class MetricsBinding<M> implements NodeListener {
         Set<List<String>> current = new HashSet<>();
         current.add(List.of());
         node.status().members().forEach(member -> current.add(List.of("member", member.id())));
-        node.queues().forEach(queue -> current.add(List.of("queue", queue.name())));
+        for (QueueStats queue : node.queues()) {
+            current.add(List.of("queue", queue.name()));
+            if (!registered.containsKey(List.of("queue", queue.name()))) {
+                baselines.onAdded(queue);
+            }
+        }
         retainOnly(current);
         for (List<String> labels : current) {
             if (!registered.containsKey(labels)) {
                 List<Registered<M>> added = new ArrayList<>();
                 registered.put(labels, added); // added first, so that a partial registration is cleaned up too
-                Metric.of(node, labels).forEach(metric -> added.add(new Registered<>(metric, register.apply(metric))));
+                Metric.of(node, labels, baselines)
+                        .forEach(metric -> added.add(new Registered<>(metric, register.apply(metric))));
             }
         }
     }
@@ -59,6 +67,9 @@ final class MetricsBinding<M> implements NodeListener {
                 return false;
             }
             entry.getValue().forEach(metric -> remove.accept(metric.meter()));
+            if (entry.getKey().indexOf("queue") == 0) {
+                baselines.onRemoved(entry.getKey().get(1));
+            }
             return true;
         });
     }
@@ -75,6 +86,7 @@ final class MetricsBinding<M> implements NodeListener {
 
     synchronized void close() {
         closed = true;
+        baselines.close();
         node.removeListener(this);
         retainOnly(Set.of());
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,6 +13,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** {@link Metric#follow} keeps an application's metrics registry in sync with the node. */
 class MetricTest {
@@ -49,6 +52,32 @@ class MetricTest {
             await().untilAsserted(() -> assertThat(current()).isEqualTo(names(node)));
             removed.run();
             assertThat(registry).isEmpty();
+        }
+    }
+
+    /** A registry that publishes steps would report the history as a burst of new messages. */
+    @Test
+    void countersExcludeTheHistoryBeforeARestart(@TempDir Path directory) throws Exception {
+        try (RaftNode node =
+                RaftNode.builder().standalone().directory(directory).start()) {
+            node.queue("orders", PayloadCodec.string()).sendAll(List.of("a", "b", "c"));
+        }
+        try (RaftNode node =
+                RaftNode.builder().standalone().directory(directory).start()) {
+            Metric.follow(node, this::register, registry::remove);
+            node.awaitReady(Duration.ofSeconds(60));
+            await().until(() -> registry.containsKey("raftqueue_queue_refused_total[queue, orders]"));
+            Metric sent = registry.get("raftqueue_queue_sent_total[queue, orders]");
+            assertThat(sent.value()).isZero();
+
+            node.queue("orders", PayloadCodec.string()).send("d");
+            node.queue("new", PayloadCodec.string()).sendAll(List.of("a", "b"));
+            await().until(() -> registry.containsKey("raftqueue_queue_refused_total[queue, new]"));
+            assertThat(sent.value()).isEqualTo(1);
+            assertThat(registry.get("raftqueue_queue_depth[queue, orders]").value())
+                    .isEqualTo(4);
+            assertThat(registry.get("raftqueue_queue_sent_total[queue, new]").value())
+                    .isEqualTo(2);
         }
     }
 

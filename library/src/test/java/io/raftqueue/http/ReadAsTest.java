@@ -3,9 +3,15 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +110,54 @@ class ReadAsTest {
         request("POST /queues/q/messages", List.of(fetch, "Message-Header: who=John Doe, source=shop"), "x");
         assertThat(request("POST /queues/q/receive", List.of(), "").text())
                 .contains("\"headers\":{\"source\":\"shop\",\"who\":\"John Doe\"}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Sec-Fetch-Mode: cors", "User-Agent: curl/8.5.0"})
+    void headersInJsonMeanTheSameFromEveryClient(String client) throws IOException {
+        String json = "Message-Headers: {\"filter\": \"color, size=L\", \"who\": \"J\\u00f6rg\"}";
+        request("POST /queues/q/messages", List.of(client, json), "x");
+
+        assertThat(request("POST /queues/q/receive", List.of(), "").text())
+                .contains("\"headers\":{\"filter\":\"color, size=L\",\"who\":\"Jörg\"}");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a=1", "[]", "{\"a\":1}", "{\"kind\":\"twice\"}"})
+    void malformedHeadersInJsonAreRejected(String value) throws IOException {
+        RawHttp.RawResponse response =
+                request("POST /queues/q/messages", List.of("Message-Header: kind=a", "Message-Headers: " + value), "x");
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("Message-Headers");
+    }
+
+    /** The first send is what release 97e8cd0 stored for the request that is then retried. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        "A-1" | text/plain | a=1
+        A-1   | text/plain | filter=color, size=L
+        A-1   | */*        | a=1
+        "A-1" | image/*    | filter=color, size=L
+        """)
+    void keyedRetryAcrossAnUpgradeIsADuplicate(String key, String type, String header) throws IOException {
+        String[] pair = header.split("=", 2);
+        var stored = new EncodedMessage(0, new byte[] {'x'}, type, Map.of(), Instant.EPOCH, null);
+        RaftQueue<EncodedMessage> queue = node.queue("q", PayloadCodec.raw());
+        queue.send(stored, SendOptions.none().key(key).header(pair[0], pair[1]));
+        List<String> headers = List.of("Idempotency-Key: " + key, "Content-Type: " + type, "Message-Header: " + header);
+
+        assertThat(request("POST /queues/q/messages", headers, "x").text()).contains("\"id\":\"1\"");
+        assertThat(queue.size()).isEqualTo(1);
+    }
+
+    @Test
+    void keyedSendWithOtherHeadersIsStillRejected() throws IOException {
+        request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=2"), "x");
+
+        assertThat(request("POST /queues/q/messages", List.of("Idempotency-Key: k", "Message-Header: a=1, b=3"), "x")
+                        .status())
+                .isEqualTo(422);
     }
 
     @Test

@@ -156,6 +156,12 @@ final class RaftProtocol extends RAFT {
                 .toList();
     }
 
+    /** The superclass creates its queue in {@link #init}, and nothing is ever put in it here. */
+    @Override
+    public int processingQueueSize() {
+        return 0;
+    }
+
     @Override
     public int majority() {
         return members().size() / 2 + 1;

@@ -37,6 +37,7 @@ import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ServerInfo;
@@ -575,8 +576,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         return switch (refused.reason()) {
             case QUEUE_FULL -> queueFull(queue);
             case TOO_MANY_QUEUES ->
-                new QueueFullException("queue " + queue + " was not created: there are "
-                        + backend.allQueueStats().size() + " queues, which is the maximum; delete one");
+                new QueueFullException("queue " + queue + " was not created: there are " + QueueState.DEFAULT_MAX_QUEUES
+                        + " queues, which is the maximum; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))

@@ -25,8 +25,11 @@ final class IdempotencyKeys {
 
     private record Hashed(long queueUid, String key, UUID hash) {}
 
-    /** A send needs the hash of its key three times in a row: to validate, to deduplicate and to add. */
-    private @Nullable Hashed lastHashed;
+    /**
+     * The latest hash of a plain key, and of a quoted one. A send needs each several times in a row: to validate, to
+     * deduplicate and to add.
+     */
+    private final @Nullable Hashed[] lastHashed = new Hashed[2];
 
     private final Queues queues;
     final KeyArena arena = new KeyArena();
@@ -51,13 +54,14 @@ final class IdempotencyKeys {
 
     /** Hashes queue and key to 128 bits, enough to distinguish the keys of all queues. */
     private UUID fingerprint(QueueData queue, String key) {
-        Hashed last = lastHashed;
+        int slot = key.startsWith("\"") ? 1 : 0;
+        Hashed last = lastHashed[slot];
         if (last == null || last.queueUid() != queue.uid() || !last.key().equals(key)) {
             last = new Hashed(
                     queue.uid(),
                     key,
                     UUID.nameUUIDFromBytes((queue.uid() + " " + key).getBytes(StandardCharsets.UTF_8)));
-            lastHashed = last;
+            lastHashed[slot] = last;
         }
         return last.hash();
     }

@@ -18,6 +18,7 @@ package io.raftqueue.internal.queue;
  * @param reportsRefusedPosition whether a rejected batch send identifies the offending message
  * @param fingerprintsTraceHeaders whether a retried send with different trace headers counts as different content
  * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
+ * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes
  * @param limits identical at all levels
  */
 record Rules(
@@ -31,6 +32,7 @@ record Rules(
         boolean reportsRefusedPosition,
         boolean fingerprintsTraceHeaders,
         boolean recordsFailures,
+        boolean findsQuotedKeys,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -57,6 +59,7 @@ record Rules(
     static Rules of(int level) {
         boolean level5 = level >= CommandCodec.LEVEL_5;
         boolean level6 = level >= CommandCodec.LEVEL_6;
+        boolean level7 = level >= CommandCodec.LEVEL_7;
         return new Rules(
                 level5,
                 level5,
@@ -67,7 +70,8 @@ record Rules(
                 level6,
                 level6,
                 !level6,
-                level >= CommandCodec.LEVEL_7,
+                level7,
+                level7,
                 Limits.DEFAULT);
     }
 }

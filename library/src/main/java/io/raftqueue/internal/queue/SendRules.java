@@ -94,7 +94,12 @@ final class SendRules {
 
     private IdempotencyKeys.@Nullable Sent findPreviousSend(QueueData queue, MessageBody message, long time) {
         String key = message.key();
-        return key == null ? null : keys.find(queue, key, time);
+        IdempotencyKeys.Sent previous = key == null ? null : keys.find(queue, key, time);
+        if (key == null || previous != null || !queues.rules().findsQuotedKeys()) {
+            return previous;
+        }
+        // Release 97e8cd0 kept the quotes of the HTTP header as part of the key, and a retry may span the upgrade.
+        return keys.find(queue, '"' + key.replace("\\", "\\\\").replace("\"", "\\\"") + '"', time);
     }
 
     /** Sends a message unless its key was already used, even earlier in the same command. Returns the message's id. */

@@ -43,6 +43,17 @@ class WorkerBatchesTest extends SingleNodeTestBase {
     }
 
     @Test
+    void deliveryLimitOfOneStillGivesBatches() {
+        queue.configure(settings -> settings.maxDeliveries(1));
+        queue.sendAll(List.of("a", "b", "c"));
+        try (Worker unused = queue.subscribe(ONE, 3, LONG, messages -> handled.add(payloads(messages)))) {
+            awaitAcked(3);
+        }
+
+        assertThat(handled).containsExactly(List.of("a", "b", "c"));
+    }
+
+    @Test
     void aBatchIsAcknowledgedInOneStep() {
         List<String> all = IntStream.range(0, 25).mapToObj(i -> "m" + i).toList();
         queue.sendAll(all);

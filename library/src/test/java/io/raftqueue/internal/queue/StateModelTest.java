@@ -135,6 +135,7 @@ class StateModelTest {
                     defaults.reportsRefusedPosition(),
                     defaults.fingerprintsTraceHeaders(),
                     defaults.recordsFailures(),
+                    defaults.findsQuotedKeys(),
                     new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken));
         }
     }

@@ -127,6 +127,7 @@ class ShopApplicationTest {
     @Test
     @Order(2)
     void anOrderIsShippedOnceAndCounted() throws Exception {
+        assertThat(request("/actuator/prometheus", null).body()).contains("raftqueue_ready 1.0");
         order("A-1");
         order("A-1");
         await().untilAsserted(() -> assertThat(

@@ -5,6 +5,7 @@ import static io.raftqueue.internal.access.ClientRole.BROWSE;
 import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 import static io.raftqueue.internal.access.ClientRole.SEND;
 
+import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueSettings;
@@ -27,12 +28,14 @@ import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -116,11 +119,41 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         SendOptions options = SendJson.options(call);
         String contentType = contentType(call);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
-        return NodeInternals.of(node)
-                .withInlineCallbacks(queue(call, timeout))
-                .sendAsync(SendJson.message(call.body(), contentType), options)
+        RaftQueue<EncodedMessage> queue = NodeInternals.of(node).withInlineCallbacks(queue(call, timeout));
+        CompletableFuture<Long> sent = queue.sendAsync(SendJson.message(call.body(), contentType), options);
+        return (options.key() == null ? sent : orOtherReadings(sent, call, queue, contentType, options))
                 .thenApply(id -> readAs.addTo(
                         Response.json(201, "{\"id\":\"" + id + "\"}").with("Message-Id", Long.toString(id))));
+    }
+
+    /**
+     * If the key belongs to different content, tries the other readings of this request, because releases and clients
+     * differ in how they split headers, and release 97e8cd0 stored a wildcard content type as given. The key is known to
+     * be in use, so these sends only compare.
+     */
+    private static CompletableFuture<Long> orOtherReadings(
+            CompletableFuture<Long> sent,
+            Call call,
+            RaftQueue<EncodedMessage> queue,
+            String contentType,
+            SendOptions options) {
+        String declared = call.header("Content-Type");
+        boolean wildcard = declared != null && declared.contains("/*") && !declared.equals(contentType);
+        if (!wildcard && call.headers("Message-Header").stream().noneMatch(header -> header.contains(", "))) {
+            return sent;
+        }
+        byte[] body = call.body();
+        CompletableFuture<Long> result = sent;
+        for (String type : wildcard ? List.of(contentType, Objects.requireNonNull(declared)) : List.of(contentType)) {
+            for (SendOptions reading : SendJson.readings(call)) {
+                if (!type.equals(contentType) || !reading.equals(options)) {
+                    result = result.exceptionallyCompose(failure -> Causes.unwrap(failure) instanceof KeyReusedException
+                            ? queue.sendAsync(SendJson.message(body, type), reading)
+                            : CompletableFuture.failedFuture(failure));
+                }
+            }
+        }
+        return result;
     }
 
     private CompletableFuture<Response> sendAll(Call call) {

@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -47,10 +48,34 @@ public final class SendJson {
     private SendJson() {}
 
     /**
-     * Parses {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code ?group=}, {@code ?delay=} and
+     * Parses {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code Message-Headers}, {@code ?group=}, {@code ?delay=} and
      * {@code ?ttl=}.
      */
     static SendOptions options(Call call) {
+        String agent = call.header("User-Agent");
+        boolean joined = call.header("Sec-Fetch-Mode") != null
+                || (agent != null && FETCH.matcher(agent).matches());
+        return options(call, messageHeaders(call, joined ? JOINED : HANDWRITTEN));
+    }
+
+    /**
+     * Returns the options under each reading of {@code Message-Header} that another release or client would give this
+     * request. A retry with an idempotency key must match the first send under any of them.
+     */
+    static List<SendOptions> readings(Call call) {
+        List<SendOptions> readings = new ArrayList<>();
+        for (List<String> headers : new LinkedHashSet<>(List.of(
+                call.headers("Message-Header"), messageHeaders(call, JOINED), messageHeaders(call, HANDWRITTEN)))) {
+            try {
+                readings.add(options(call, headers));
+            } catch (Problem.Rejection | IllegalArgumentException invalid) {
+                // No release can have stored the request under a reading that is invalid.
+            }
+        }
+        return readings;
+    }
+
+    private static SendOptions options(Call call, List<String> messageHeaders) {
         SendOptions options = SendOptions.none();
         List<String> keys = call.headers("Idempotency-Key");
         if (keys.size() > 1) {
@@ -59,7 +84,7 @@ public final class SendJson {
         for (String key : keys) {
             options = options.key(unquoted(key));
         }
-        for (String header : messageHeaders(call)) {
+        for (String header : messageHeaders) {
             int equals = header.indexOf('=');
             if (equals < 1) {
                 throw Problem.MALFORMED.reject(
@@ -70,6 +95,9 @@ public final class SendJson {
                 throw Problem.MALFORMED.reject("Message-Header " + Uri.abbreviate(name) + " is given twice");
             }
             options = options.header(name, header.substring(equals + 1).trim());
+        }
+        for (String json : call.headers("Message-Headers")) {
+            options = withJsonHeaders(options, json);
         }
         String group = call.uri().parameter("group");
         if (group != null) {
@@ -85,6 +113,24 @@ public final class SendJson {
         return options;
     }
 
+    private static SendOptions withJsonHeaders(SendOptions options, String json) {
+        SendOptions all = options;
+        try {
+            for (Map.Entry<String, byte[]> header :
+                    MessageJson.members(json.getBytes(StandardCharsets.UTF_8)).entrySet()) {
+                if (all.headers().containsKey(header.getKey())) {
+                    throw new IOException(Uri.abbreviate(header.getKey()) + " is given twice");
+                }
+                all = all.header(header.getKey(), requiredText(header.getKey(), header.getValue()));
+            }
+        } catch (IOException e) {
+            throw Problem.MALFORMED.reject(
+                    "Message-Headers must be a JSON object of strings, such as {\"source\":\"shop\"}: "
+                            + Json.errorMessage(e));
+        }
+        return all;
+    }
+
     /** The IETF draft for this header specifies the key as a quoted string. */
     private static String unquoted(String key) {
         return key.length() <= MAX_KEY_LENGTH && key.matches("\"([^\"\\\\]|\\\\[\"\\\\])+\"")
@@ -96,12 +142,8 @@ public final class SendJson {
      * Returns each {@code name=value} pair. {@code fetch} joins repeated headers into one, separated by a comma and a
      * space. If a name repeats within one header, as in {@code tag=a, tag=b}, the rest is part of the value.
      */
-    private static List<String> messageHeaders(Call call) {
+    private static List<String> messageHeaders(Call call, Pattern pair) {
         List<String> headers = new ArrayList<>();
-        String agent = call.header("User-Agent");
-        boolean joined = call.header("Sec-Fetch-Mode") != null
-                || (agent != null && FETCH.matcher(agent).matches());
-        Pattern pair = joined ? JOINED : HANDWRITTEN;
         for (String header : call.headers("Message-Header")) {
             List<String> parts = List.of(header.split(", "));
             boolean several = parts.stream().allMatch(part -> pair.matcher(part).matches())

@@ -25,11 +25,11 @@ final class RunBuffer<M extends HeldMessage> implements Iterable<Run<M>> {
     }
 
     /**
-     * Adds a message to the last batch or to a new run. A message on its last attempt gets a run of its own, so that a
+     * Adds a message to the last batch or to a new run. A redelivery on its last attempt gets a run of its own, so that a
      * poison message cannot dead-letter the rest of its batch.
      */
     void add(M message, int maxDeliveries, boolean prefetched, long now) {
-        boolean alone = batchSize == 1 || message.isLastAttempt(maxDeliveries);
+        boolean alone = batchSize == 1 || (message.deliveryCount() > 1 && message.isLastAttempt(maxDeliveries));
         Run<M> last = runs.peekLast();
         if (alone || last == null || !last.tryAdd(message)) {
             runs.add(new Run<>(message, alone ? 0 : batchSize - 1, prefetched, now));

@@ -13,6 +13,9 @@ final class StateHashes {
      */
     private static final long HASH_SHARE = 100;
 
+    /** The duration of a hash includes any stall of the process meanwhile, which must not leave the hash stale for long. */
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     /** A state with more messages and keys than this takes over about 10 ms to hash, so another thread hashes it. */
     private static final long MAX_INLINE_ITEMS = 20_000;
 
@@ -58,6 +61,6 @@ final class StateHashes {
 
     private void recordHash(long index, long hash) {
         latest = new StateHash(index, hash);
-        hashPause = Math.max(HASH_NANOS, HASH_SHARE * (source.nanoTime() - hashedAt));
+        hashPause = Math.min(MAX_PAUSE_NANOS, Math.max(HASH_NANOS, HASH_SHARE * (source.nanoTime() - hashedAt)));
     }
 }

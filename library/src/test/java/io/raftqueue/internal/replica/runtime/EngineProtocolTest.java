@@ -51,6 +51,11 @@ class EngineProtocolTest {
     }
 
     @Test
+    void processingQueueIsEmpty() {
+        assertThat(handle.raft().processingQueueSize()).isZero();
+    }
+
+    @Test
     void secondStartCreatesNoRaftThread() {
         long before = raftThreads();
 

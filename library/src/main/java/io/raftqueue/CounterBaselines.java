@@ -1,0 +1,89 @@
+package io.raftqueue;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToDoubleFunction;
+
+/**
+ * The values from which {@link Metric#follow} counts. A queue's counters are replicated and survive restarts, but metrics
+ * libraries assume that a counter starts at 0, and would report the history as new. Thread-safe.
+ */
+final class CounterBaselines {
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final RaftNode node;
+
+    @GuardedBy("this")
+    private final Map<String, QueueStats> baselines = new HashMap<>();
+
+    /** Whether the node has caught up. Until then, replaying its log raises the counters. */
+    @GuardedBy("this")
+    private boolean started;
+
+    private volatile boolean closed;
+
+    CounterBaselines(RaftNode node) {
+        this.node = node;
+    }
+
+    /** Takes the baselines now, or in the background when the node is ready. Listeners have no event for that. */
+    void start() {
+        if (!tryStart()) {
+            var thread = new Thread(this::awaitStart, "raftqueue-" + node.id() + "-metrics");
+            thread.setDaemon(true);
+            thread.start();
+        }
+    }
+
+    private void awaitStart() {
+        while (!closed && !tryStart() && node.status().role() != Role.SHUTDOWN) {
+            LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+        }
+    }
+
+    /** Takes the baselines if the node is ready, and returns whether they have been taken. */
+    synchronized boolean tryStart() {
+        if (!started && node.status().ready()) {
+            for (QueueStats queue : node.queues()) {
+                baselines.put(queue.name(), queue);
+            }
+            started = true;
+        }
+        return started;
+    }
+
+    /** Called for a queue that has appeared. On a member it is new, but a client may only now have learned of it. */
+    synchronized void onAdded(QueueStats queue) {
+        if (started && node.status().members().isEmpty()) {
+            baselines.putIfAbsent(queue.name(), queue);
+        }
+    }
+
+    synchronized void onRemoved(String queue) {
+        baselines.remove(queue);
+    }
+
+    /** Returns how much a counter has grown since its baseline, or NaN if the queue no longer exists. */
+    synchronized double increase(String queue, ToDoubleFunction<QueueStats> counter) {
+        if (!tryStart()) {
+            return 0;
+        }
+        QueueStats now = node.queueStats(queue);
+        if (now == null) {
+            return Double.NaN;
+        }
+        QueueStats baseline = baselines.get(queue);
+        if (baseline != null && now.sent() < baseline.sent()) { // deleted and created again
+            baselines.remove(queue);
+            baseline = null;
+        }
+        return Math.max(0, counter.applyAsDouble(now) - (baseline == null ? 0 : counter.applyAsDouble(baseline)));
+    }
+
+    void close() {
+        closed = true;
+    }
+}
