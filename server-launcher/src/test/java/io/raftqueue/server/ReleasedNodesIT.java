@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands of this build work against a node of each release. */
-@Tag("slow")
+@Tag("campaign")
 class ReleasedNodesIT {
     @RegisterExtension
     final Processes processes = new Processes();
