@@ -6,6 +6,7 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,16 @@ public interface NodeDirectory {
      * @return human-readable descriptions of what could not be read; empty if everything was read
      */
     List<String> messages(Predicate<String> queues, Consumer<Stored> each);
+
+    /**
+     * Returns the settings of all queues by name, without changing anything. If the directory is corrupt, they are
+     * those of its readable part.
+     *
+     * @since 0.3.0
+     */
+    default Map<String, QueueSettings> settings() {
+        throw new UnsupportedOperationException("settings");
+    }
 
     /**
      * A summary of a data directory.

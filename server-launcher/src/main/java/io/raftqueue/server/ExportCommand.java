@@ -1,20 +1,29 @@
 package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.http.MessageLines;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
+import io.raftqueue.server.client.terminal.Output;
+import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,7 +34,7 @@ import picocli.CommandLine.Spec;
 /** Prints the messages in a stopped node's data directory. Read-only. */
 @Command(
         name = "export",
-        customSynopsis = "queue export DIR [--queue=NAME,...]",
+        customSynopsis = "queue export DIR [--queue=NAME,...] [--settings]",
         description = "Export the messages in a stopped node's data directory, or a copy of it, as JSON lines for "
                 + "\"queue import\".",
         footer = {
@@ -46,6 +55,9 @@ final class ExportCommand implements Callable<Integer> {
             description = "Export only this queue. Can be repeated.")
     private Set<String> queues = Set.of();
 
+    @Option(names = "--settings", description = "Also export the queue settings, for \"queue import --settings\".")
+    private boolean withSettings;
+
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -55,15 +67,24 @@ final class ExportCommand implements Callable<Integer> {
         var lines = new MessageLines(out);
         List<String> missing;
         Set<String> existing = new TreeSet<>();
+        var progress = new Progress("messages");
+        boolean showProgress = !Output.isTerminal(1); // it would be mixed into the messages
+        var count = new AtomicLong();
         try {
-            missing = NodeDirectory.at(Path.of(OptionValue.expandHome(directory)))
-                    .messages(name -> existing.add(name) && (queues.isEmpty() || queues.contains(name)), message -> {
-                        try {
-                            lines.write(message);
-                        } catch (IOException e) {
-                            throw new UncheckedIOException(e);
-                        }
-                    });
+            NodeDirectory source = NodeDirectory.at(Path.of(OptionValue.expandHome(directory)));
+            if (withSettings) {
+                writeSettings(source.settings(), out);
+            }
+            missing = source.messages(name -> existing.add(name) && isSelected(name), message -> {
+                if (showProgress) {
+                    progress.update(count.incrementAndGet());
+                }
+                try {
+                    lines.write(message);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
             out.flush();
         } catch (UncheckedIOException | IOException e) {
             if (CommandFailure.oneLine(e).contains("Broken pipe")) {
@@ -73,6 +94,8 @@ final class ExportCommand implements Callable<Integer> {
                     + "): free up disk space, or redirect it elsewhere");
         } catch (IllegalStateException e) {
             throw CommandFailure.runtime(CommandFailure.oneLine(e));
+        } finally {
+            progress.clear();
         }
         var err = Objects.requireNonNull(spec).commandLine().getErr();
         missing.forEach(problem -> err.println("MISSING: " + problem));
@@ -84,5 +107,18 @@ final class ExportCommand implements Callable<Integer> {
                     + (existing.isEmpty() ? ", which has no queues" : ": it has " + String.join(", ", existing)));
         }
         return missing.isEmpty() ? 0 : CommandFailure.RUNTIME;
+    }
+
+    private boolean isSelected(String queue) {
+        return queues.isEmpty() || queues.contains(queue);
+    }
+
+    private void writeSettings(Map<String, QueueSettings> settings, OutputStream out) throws IOException {
+        for (Map.Entry<String, QueueSettings> queue : settings.entrySet()) {
+            if (isSelected(queue.getKey())) {
+                var line = new StringBuilder("{\"queue\":" + Json.quote(queue.getKey()) + ",\"queueSettings\":");
+                out.write((SettingsJson.write(line, queue.getValue()) + "}\n").getBytes(StandardCharsets.UTF_8));
+            }
+        }
     }
 }

@@ -22,7 +22,14 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class Main {
     private Main() {}
 
-    public static void main(String[] args) {
+    public static void main(String[] typed) {
+        String[] args;
+        try {
+            args = FlagFiles.expand(typed, warning -> System.err.println("warning: " + warning));
+        } catch (CommandFailure e) {
+            System.exit(usage(CommandFailure.oneLine(e), commandLine(System.getenv())));
+            return;
+        }
         // A node that gets SIGTERM early in startup has nothing to close, but must still exit with 0.
         boolean runsNode = args.length == 0 || args[0].startsWith("-");
         Shutdown early = runsNode ? Shutdown.onSignal(() -> {}) : null;
@@ -75,8 +82,7 @@ public final class Main {
                     candidate.getCommandSpec().findOption('n') != null);
         }
         return queue
-                // Otherwise a message "@all", or "curl -d @body.json" after "work", would be expanded as an argument
-                // file.
+                // FlagFiles does this for a node. A message "@all", or "curl -d @body.json" after "work", is no file.
                 .setExpandAtFiles(false)
                 // If a flag is repeated, the last one wins, as in Go.
                 .setOverwrittenOptionsAllowed(true)

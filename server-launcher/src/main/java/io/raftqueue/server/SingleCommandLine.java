@@ -109,9 +109,7 @@ final class SingleCommandLine implements ServerOptions.Program {
                 }
             }
         }
-        return startsNode(args, environment)
-                ? node(environment)
-                : Main.commandLine(environment).setExpandAtFiles(true);
+        return startsNode(args, environment) ? node(environment) : Main.commandLine(environment);
     }
 
     /** Loads Jackson in the background. It takes as long to initialize as picocli, and a second core is idle. */
@@ -121,9 +119,8 @@ final class SingleCommandLine implements ServerOptions.Program {
         thread.start();
     }
 
-    /** As in every release, a node's flags may come from a file: {@code queue @node01.flags}. */
     private static CommandLine node(Map<String, String> environment) {
-        return Main.configured(new CommandLine(new ServeCommand(environment))).setExpandAtFiles(true);
+        return Main.configured(new CommandLine(new ServeCommand(environment)));
     }
 
     private static boolean startsNode(String[] args, Map<String, String> environment) {

@@ -13,7 +13,8 @@ import picocli.CommandLine;
 class OneCommandTest {
     @Test
     void nodeLoadsNoSubcommandsAndReadsFlagsFromFile(@TempDir Path directory) throws IOException {
-        String[] arguments = {"@" + Files.writeString(directory.resolve("node01.flags"), "-leader\n-id=node01\n")};
+        String[] typed = {"@" + Files.writeString(directory.resolve("node01.flags"), "-leader\n-id=node01\n")};
+        String[] arguments = FlagFiles.expand(typed, warning -> {});
 
         CommandLine queue = SingleCommandLine.of(arguments, Map.of());
 

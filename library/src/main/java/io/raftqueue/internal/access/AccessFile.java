@@ -1,11 +1,13 @@
 package io.raftqueue.internal.access;
 
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -88,8 +90,9 @@ public final class AccessFile {
                 var lock = channel.lock()) {
             // Closing another channel on this file would release the lock.
             byte[] before = bytes(file, Channels.newInputStream(channel));
-            boolean midLine = before.length > 0 && before[before.length - 1] != '\n';
-            byte[] addition = ((midLine ? "\n" : "") + line + "\n").getBytes(StandardCharsets.UTF_8);
+            Charset charset = TextInput.charsetOf(before, StandardCharsets.UTF_8);
+            boolean midLine = before.length > 0 && !new String(before, charset).endsWith("\n");
+            byte[] addition = ((midLine ? "\n" : "") + line + "\n").getBytes(charset);
             byte[] after = Arrays.copyOf(before, before.length + addition.length);
             System.arraycopy(addition, 0, after, before.length, addition.length);
             if (parse(file, after).refuses(name)) {

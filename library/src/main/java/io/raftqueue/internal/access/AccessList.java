@@ -1,8 +1,8 @@
 package io.raftqueue.internal.access;
 
 import io.raftqueue.internal.text.Name;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
+import io.raftqueue.internal.text.TextFile;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -28,6 +28,10 @@ public final class AccessList implements RefusedMembers {
     private final Map<String, List<Client>> clients = new HashMap<>();
 
     private final Set<String> refused = new HashSet<>();
+
+    /** The refused names that are not exactly those of clients. They match in any case, or a typo would lock out nobody. */
+    private final Set<String> refusedInAnyCase = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+
     private final int size;
     private final String digest;
 
@@ -45,11 +49,13 @@ public final class AccessList implements RefusedMembers {
         var rates = new HashMap<String, Long>();
         var canonical = new TreeSet<String>();
         int number = 0;
-        for (String text : text(file).split("\r\n|\r|\n", -1)) {
+        for (String text : text(file).split("\n", -1)) {
             number++;
             try {
                 List<String> words = words(text);
-                if (words.size() == 2 && words.get(1).equalsIgnoreCase(REFUSED)) {
+                if (words.stream().anyMatch(TextFile::isGarbled)) {
+                    throw new IllegalArgumentException("it is not UTF-8: save it as UTF-8");
+                } else if (words.size() == 2 && words.get(1).equalsIgnoreCase(REFUSED)) {
                     String id = Name.checkedNodeId(words.get(0));
                     refused.add(id);
                     canonical.add(id + " " + REFUSED);
@@ -62,9 +68,12 @@ public final class AccessList implements RefusedMembers {
                 throw new IllegalArgumentException("line " + number + ": " + e.getMessage(), e);
             }
         }
+        var inexact = new HashSet<>(refused);
+        byHash.values().forEach(lines -> inexact.remove(lines.get(0).name()));
+        refusedInAnyCase.addAll(inexact);
         byHash.forEach((hash, lines) -> {
             String name = lines.get(0).name();
-            if (!refused.contains(name)) {
+            if (!refuses(name)) {
                 clients.computeIfAbsent(hashPrefix(hash), key -> new ArrayList<>())
                         .add(new Client(name, List.copyOf(lines), rates.getOrDefault(name, 0L)));
             }
@@ -91,18 +100,11 @@ public final class AccessList implements RefusedMembers {
     }
 
     private static String text(byte[] file) {
-        boolean utf16 = file.length > 1 && (file[0] & 0xff) + (file[1] & 0xff) == 0xff + 0xfe && file[0] < 0;
         try {
-            if (!utf16) {
-                return StandardCharsets.UTF_8
-                        .newDecoder()
-                        .decode(ByteBuffer.wrap(file))
-                        .toString();
-            }
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("it is not UTF-8: save it as UTF-8", e);
+            return TextFile.text(file);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage() + ": save it as UTF-8", e);
         }
-        throw new IllegalArgumentException("it is UTF-16, as Windows writes it: save it as UTF-8");
     }
 
     /** Splits a line into fields, up to a comment. A {@code #} inside a field does not start a comment. */
@@ -149,7 +151,7 @@ public final class AccessList implements RefusedMembers {
     /** A line such as {@code node04 refused} locks out a member, or a client with all its tokens. */
     @Override
     public boolean refuses(String memberId) {
-        return refused.contains(memberId);
+        return refused.contains(memberId) || refusedInAnyCase.contains(memberId);
     }
 
     /** Returns the number of tokens. */

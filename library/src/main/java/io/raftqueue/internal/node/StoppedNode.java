@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.Message;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.NodeDirectory;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -12,6 +13,7 @@ import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
+import io.raftqueue.internal.settings.QueueSetting;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +23,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +96,17 @@ public final class StoppedNode implements NodeDirectory {
                 missing.add("any data after the corruption: " + damage);
             }
             return missing;
+        }
+    }
+
+    @Override
+    public Map<String, QueueSettings> settings() {
+        try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
+            var settings = new TreeMap<String, QueueSettings>();
+            for (ReplicatedQueueStats queue : replica.state().allStats()) {
+                settings.put(queue.name(), QueueSetting.settings(queue.settings()::get));
+            }
+            return settings;
         }
     }
 

@@ -1,9 +1,8 @@
 package io.raftqueue.internal.tls;
 
-import io.raftqueue.internal.text.AsciiFile;
+import io.raftqueue.internal.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -41,7 +40,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
      * @throws IllegalStateException with the cause and the remedy, if the file holds something else
      */
     static Pem parse(Path file, byte[] bytes) {
-        String text = AsciiFile.text(bytes);
+        String text = PemFiles.text(file, bytes);
         var keys = new ArrayList<PrivateKey>();
         var certificates = new ArrayList<X509Certificate>();
         Matcher block = BLOCK.matcher(text);
@@ -86,7 +85,7 @@ public record Pem(Path file, List<PrivateKey> keys, List<X509Certificate> certif
     private static Pem select(Path file, String label, int maxBlocks) throws IOException {
         var keys = new ArrayList<PrivateKey>();
         var certificates = new ArrayList<X509Certificate>();
-        Matcher block = BLOCK.matcher(AsciiFile.text(Files.readAllBytes(file)));
+        Matcher block = BLOCK.matcher(TextFile.read(file));
         while (keys.size() + certificates.size() < maxBlocks && block.find()) {
             String body = block.group(2);
             if (block.group(1).equals(label) && END.matcher(block.group()).find() && !body.contains("-")) {

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.tls;
 
+import io.raftqueue.internal.text.TextFile;
+import io.raftqueue.internal.text.TextInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -30,7 +32,6 @@ final class PemFiles {
     private static final String CERTIFICATE = "tls.crt";
     private static final String KEY = "tls.key";
     static final String AUTHORITIES = "ca.crt";
-    private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final Path path;
 
@@ -61,14 +62,21 @@ final class PemFiles {
 
     static byte[] bytes(Path file) {
         try {
-            if (Files.size(file) > MAX_FILE_BYTES) {
-                throw new IllegalStateException(file + " has over 1 MiB: this is not a file of keys and certificates");
-            }
-            return Files.readAllBytes(file);
+            return TextFile.bytes(file);
+        } catch (TextInput.UnreadableException e) {
+            throw new IllegalStateException(file + " has over 1 MiB: this is not a file of keys and certificates", e);
         } catch (NoSuchFileException e) {
             throw new IllegalStateException("there is no file " + file.toAbsolutePath() + ": check the path", e);
         } catch (IOException e) {
             throw new IllegalStateException(file + " cannot be read by this process: " + e, e);
+        }
+    }
+
+    static String text(Path file, byte[] bytes) {
+        try {
+            return TextFile.text(bytes);
+        } catch (IOException e) {
+            throw new IllegalStateException(file + ", " + e.getMessage() + ": save it as UTF-8", e);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.tls;
 
-import io.raftqueue.internal.text.AsciiFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,9 +28,13 @@ public final class TokenFile {
         return new Reloading<>("token", token, files::reloadIfChanged, CHECK_INTERVAL);
     }
 
+    /** Strips white space, and the quotes that environment files put around a value. */
+    public static String unquote(String text) {
+        return text.replace('\u00a0', ' ').strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
+    }
+
     private static String parse(Path file, byte[] bytes) {
-        // Environment files put quotes around a value.
-        String token = AsciiFile.text(bytes).strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
+        String token = unquote(PemFiles.text(file, bytes));
         if (!token.matches("[!-~]+")) {
             throw new IllegalStateException(file + (token.isEmpty() ? " is empty" : " contains more than a token")
                     + ": expected one line without spaces, as printed by \"queue token NAME ROLES\"");

@@ -136,14 +136,36 @@ class AccessFileTest {
                 .withMessageNotContaining("rq_shop");
     }
 
+    @ParameterizedTest
+    @CsvSource({"UTF-16LE, \ufeff", "UTF-16BE, \ufeff", "UTF-16LE, ''", "ISO-8859-1, ''"})
+    void otherEncodingsAreReadAndAppendedTo(String encoding, String bom) throws IOException {
+        Path file = directory.resolve("access.txt");
+        Files.write(file, (bom + "# Käufer\r\nshop " + HASH + " send").getBytes(encoding));
+
+        String token = AccessFile.addToken(file, "ops", List.of("admin"));
+
+        assertThat(AccessFile.read(file).client("rq_shop")).isNotNull();
+        assertThat(AccessFile.read(file).client(token)).isNotNull();
+    }
+
     @Test
-    void otherEncodingsAreRejected() {
+    void undecodableTextIsRejected() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> AccessList.parse("\ufeffshop".getBytes(StandardCharsets.UTF_16LE)))
+                .isThrownBy(() -> AccessList.parse(new byte[] {-1, -2, 's'}))
                 .withMessageContaining("UTF-16");
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> AccessList.parse("# Käufer".getBytes(StandardCharsets.ISO_8859_1)))
-                .withMessageContaining("save it as UTF-8");
+                .isThrownBy(() -> AccessList.parse("Köln refused".getBytes(StandardCharsets.ISO_8859_1)))
+                .withMessage("line 1: it is not UTF-8: save it as UTF-8");
+    }
+
+    @Test
+    void refusalIgnoresCaseUnlessItNamesAClient() {
+        assertThat(list("Node04 refused").refuses("node04")).isTrue();
+        assertThat(list("shop " + HASH + " send\nShop refused").client("rq_shop"))
+                .isNull();
+        String both = "shop " + HASH + " send\nShop sha256:" + Token.hash("rq_other") + " send\nShop refused";
+        assertThat(list(both).client("rq_shop")).isNotNull();
+        assertThat(list(both).client("rq_other")).isNull();
     }
 
     @Test

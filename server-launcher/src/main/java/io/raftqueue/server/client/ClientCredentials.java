@@ -2,7 +2,7 @@ package io.raftqueue.server.client;
 
 import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
-import io.raftqueue.internal.text.AsciiFile;
+import io.raftqueue.internal.text.TextFile;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.Pem;
 import io.raftqueue.internal.tls.TokenFile;
@@ -76,8 +76,7 @@ public record ClientCredentials(
             Path file = OptionValue.file(setting);
             String token;
             try {
-                token = unquote(
-                        file == null ? environment.getOrDefault(TOKEN, "") : AsciiFile.text(Files.readAllBytes(file)));
+                token = TokenFile.unquote(file == null ? environment.getOrDefault(TOKEN, "") : TextFile.read(file));
             } catch (IOException e) {
                 throw CommandFailure.runtime(setting.source() + "=" + setting.value() + " cannot be read (" + e
                         + "): specify a file with a token, as written by \"queue token NAME ROLES > FILE\"");
@@ -88,11 +87,6 @@ public record ClientCredentials(
                         + "printed by \"queue token NAME ROLES\"");
             }
             return token.isEmpty() ? null : token;
-        }
-
-        /** Strips the quotes that environment files may put around a value. */
-        private static String unquote(String text) {
-            return text.strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
         }
     }
 

@@ -1,7 +1,9 @@
 package io.raftqueue.server.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.TextFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.PrivateFile;
 import java.io.IOException;
@@ -60,26 +62,39 @@ final class Contexts {
     Context read(String name) {
         Path file = file(name);
         try {
-            return Context.of(NodeClient.Mapper.JSON.readTree(Files.readString(file)));
+            return Context.of(NodeClient.Mapper.JSON
+                    .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                    .readTree(TextFile.read(file)));
         } catch (NoSuchFileException e) {
             String known = String.join(", ", names());
             throw CommandFailure.runtime("there is no context " + name + ": "
                     + (known.isEmpty()
                             ? "\"queue context save " + name + " --server=...\" creates it"
                             : "choose from " + known));
-        } catch (JsonProcessingException e) {
-            throw CommandFailure.runtime(
-                    file + " is not a valid context: \"queue context save " + name + " --server=...\" recreates it");
+        } catch (JsonProcessingException e) { // its message may quote the token
+            throw invalid(
+                    name,
+                    "malformed JSON"
+                            + (e.getLocation() == null
+                                    ? ""
+                                    : " on line " + e.getLocation().getLineNr()));
+        } catch (IllegalArgumentException e) {
+            throw invalid(name, CommandFailure.oneLine(e));
         } catch (IOException e) {
             throw unreadable(file, e);
         }
+    }
+
+    private CommandFailure invalid(String name, String reason) {
+        return CommandFailure.runtime(file(name) + " is not a valid context: \"queue context save " + name
+                + " --server=...\" recreates it (" + reason + ")");
     }
 
     /** Returns the name of the default context, or null if none is selected. */
     @Nullable
     String selected() {
         try {
-            String name = Files.readString(selection()).strip();
+            String name = TextFile.read(selection()).strip();
             return name.isEmpty() ? null : name;
         } catch (NoSuchFileException e) {
             return null;

@@ -242,8 +242,12 @@ public abstract class ProxiedNodeFixture {
     }
 
     CommandRun runWithStdin(List<String> lines, String... arguments) {
+        return runWithStdin(new ByteArrayInputStream((String.join("\n", lines) + "\n").getBytes(UTF_8)), arguments);
+    }
+
+    CommandRun runWithStdin(InputStream stdin, String... arguments) {
         InputStream originalStdin = System.in;
-        System.setIn(new ByteArrayInputStream((String.join("\n", lines) + "\n").getBytes(UTF_8)));
+        System.setIn(stdin);
         try {
             return run(arguments);
         } finally {

@@ -3,8 +3,10 @@ package io.raftqueue.server.client.messages;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
+import io.raftqueue.server.client.messages.ImportedLine.Kind;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
 import io.raftqueue.server.client.terminal.Output;
@@ -13,7 +15,6 @@ import io.raftqueue.server.client.terminal.Signals;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
@@ -35,13 +36,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Sends the output of {@code queue export}, or any JSON lines, to a running cluster. */
+/** Sends the output of {@code queue export}, or any JSON, to a running cluster. */
 @Command(
         name = "import",
         sortOptions = false,
         customSynopsis = "queue import [--to=QUEUE] [OPTIONS] < lines.json",
         description = "Import the output of \"queue export\" into the original queues, in order, or send each "
-                + "JSON line as a message to the queue given by --to. An interrupted import can be rerun "
+                + "JSON value as a message to the queue given by --to. An interrupted import can be rerun "
                 + "with identical input without storing duplicates, from 30 seconds after it ended until 10"
                 + " minutes after it started.",
         footer = {
@@ -76,6 +77,20 @@ public final class ImportCommand implements Callable<Integer> {
             description = "Store the messages even if the same input was just imported. Drops their idempotency keys.")
     private boolean again;
 
+    @Option(names = "--split", description = "Import each element of a JSON array as a message.")
+    private boolean split;
+
+    @Option(
+            names = "--raw",
+            description = "Import each value as it is, even if it is the output of export, receive, peek or dead.")
+    private boolean raw;
+
+    @Option(names = "--settings", description = "Apply the queue settings written by \"queue export --settings\".")
+    private boolean withSettings;
+
+    @Mixin
+    private final EncodingOption encoding = new EncodingOption();
+
     @Mixin
     private final ServerOptions server = new ServerOptions();
 
@@ -91,6 +106,8 @@ public final class ImportCommand implements Callable<Integer> {
     private long known;
     private long dead;
     private long rejected;
+    private long expired;
+    private long skippedSettings;
 
     private record Line(long number, boolean dead) {}
 
@@ -123,7 +140,9 @@ public final class ImportCommand implements Callable<Integer> {
             Runtime.getRuntime().halt(Signals.exitCode(signal));
         });
         try (var sender = new BatchSender(cluster, RETRY_TIMEOUT)) {
-            read(System.in, sender);
+            var settings = new ImportedSettings(cluster);
+            read(System.in, sender, settings);
+            finish(settings);
         }
         progress.clear();
         Output out = server.output();
@@ -138,23 +157,77 @@ public final class ImportCommand implements Callable<Integer> {
         return rejected == 0 ? 0 : CommandFailure.RUNTIME;
     }
 
-    private void read(InputStream in, BatchSender sender) throws IOException, InterruptedException {
-        var lines = new LineReader(in);
-        for (byte[] line = lines.next(); line != null; line = lines.next()) {
-            if (new String(line, StandardCharsets.ISO_8859_1).isBlank()) {
-                continue;
+    private void read(InputStream in, BatchSender sender, ImportedSettings settings)
+            throws IOException, InterruptedException {
+        var sink = new JsonValues.Sink() {
+            @Override
+            public void accept(long line, byte[] json) throws IOException, InterruptedException {
+                if (!Json.isUtf8(json)) {
+                    rejectLine(line, "it is not UTF-8: " + EncodingOption.REMEDY);
+                    return;
+                }
+                try {
+                    ImportedLine parsed = raw ? ImportedLine.plain(json) : ImportedLine.parse(json);
+                    if (parsed.kind() == Kind.SETTINGS) {
+                        configure(parsed, line, settings);
+                    } else {
+                        add(parsed, line, sender);
+                    }
+                } catch (JsonProcessingException e) {
+                    rejectLine(line, "it is not valid JSON: " + e.getOriginalMessage());
+                }
             }
-            try {
-                add(
-                        ImportedLine.parse(LineReader.stripBom(line)),
-                        lines.number(),
-                        sender); // concatenated files can have a BOM on any line
-            } catch (JsonProcessingException e) {
-                rejectLine(lines.number(), "it is not valid JSON: " + e.getOriginalMessage());
+
+            @Override
+            public void reject(long line, String reason) {
+                rejectLine(line, reason);
             }
+        };
+        // A value is copied several times on its way to a request.
+        int maxBytes = (int) Math.min(JsonValues.MAX_BYTES, Runtime.getRuntime().maxMemory() / 6);
+        try {
+            new JsonValues(TextInput.openDocument(in, encoding.charset()), split, maxBytes, sink, this::warn).read();
+        } catch (TextInput.UnreadableException e) {
+            rejected++;
+            warn(e.getMessage() + "; only the lines before it are imported");
         }
         for (Batch batch : batches.values()) {
             send(batch);
+        }
+    }
+
+    private void configure(ImportedLine parsed, long number, ImportedSettings settings) throws InterruptedException {
+        String queue = to != null ? to : Objects.requireNonNull(parsed.queue());
+        if (!withSettings) {
+            skippedSettings++;
+        } else if (to == null && !Name.isValid(queue)) {
+            rejectLine(number, "invalid queue name " + Json.quote(queue));
+        } else {
+            ClusterClient.checkQueue(queue);
+            try {
+                settings.begin(queue, parsed.message());
+            } catch (IOException e) {
+                rejectLine(number, CommandFailure.oneLine(e));
+            } catch (CommandFailure e) {
+                throw partialFailure(CommandFailure.oneLine(e));
+            }
+        }
+    }
+
+    private void finish(ImportedSettings settings) throws InterruptedException {
+        try {
+            if (settings.finish() == 0 && withSettings) {
+                warn("warning: the input has no usable queue settings: \"queue export --settings\" writes them");
+            }
+        } catch (CommandFailure e) {
+            throw partialFailure(CommandFailure.oneLine(e));
+        }
+        if (skippedSettings > 0) {
+            warn("warning: the settings of " + skippedSettings + " queues were skipped: --settings applies them");
+        }
+        if (expired > 0) {
+            warn("warning: the time to live of " + expired + " messages was over, so they expire at once: a queue with "
+                    + "keepExpired=true keeps them as dead letters");
         }
     }
 
@@ -168,7 +241,7 @@ public final class ImportCommand implements Callable<Integer> {
             rejectLine(number, "it " + reason);
             return;
         }
-        boolean wasDead = parsed.state().equals("dead");
+        boolean wasDead = parsed.kind() == Kind.DEAD_LETTER;
         String target = wasDead ? queue + DEAD_SUFFIX : queue;
         if (!target.equals(to) && !Name.isValid(target)) { // the lines for other queues can still be imported
             rejectLine(number, "invalid queue name " + Json.quote(target));
@@ -191,6 +264,7 @@ public final class ImportCommand implements Callable<Integer> {
             send(batch);
             batch.keyed = line.key() != null;
         }
+        expired += line.kind() == Kind.EXPIRED ? 1 : 0;
         batch.messages.add(message);
         batch.lines.add(new Line(number, wasDead));
         batch.bytes += line.stableFields().length;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
@@ -20,28 +21,41 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An input line of {@code queue import}: a message from {@code queue export}, or any other JSON, which becomes the
- * payload.
+ * An input line of {@code queue import}: a message or queue settings from {@code queue export}, a message as
+ * {@code receive}, {@code peek} or {@code dead} print it, or any other JSON, which becomes the payload.
  *
- * @param queue the original queue; null for plain JSON
- * @param state the message's state; empty for plain JSON
- * @param message the element of {@code {"messages":[…]}}, or the plain JSON
+ * @param queue the original queue; null unless the line is from an export
+ * @param message the element of {@code {"messages":[…]}}, the settings, or the plain JSON
  * @param stableFields the fields that are identical in every export
  * @param key the idempotency key as JSON; null for none
  */
 @SuppressWarnings("ArrayRecordComponent")
 record ImportedLine(
         @Nullable String queue,
-        String state,
+        Kind kind,
         byte[] message,
         byte[] stableFields,
         @Nullable String key) {
+    enum Kind {
+        PLAIN,
+        MESSAGE,
+        /** An exported message whose time to live is over, but which was not dead-lettered. */
+        EXPIRED,
+        DEAD_LETTER,
+        SETTINGS
+    }
+
     /**
      * Charset detection would take NUL bytes for UTF-16 or UTF-32, which a node rejects and for which Jackson reports
-     * no byte offsets.
+     * no byte offsets. The size of a line is already limited, and the Base64 of a large message exceeds Jackson's limit.
      */
-    private static final JsonFactory JSON =
-            JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .disable(JsonFactory.Feature.CHARSET_DETECTION)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxStringLength(Integer.MAX_VALUE)
+                    .maxNumberLength(Integer.MAX_VALUE)
+                    .build())
+            .build();
 
     /** The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. */
     private static final List<String> COPIED_FIELDS =
@@ -55,8 +69,16 @@ record ImportedLine(
         String queue = text(fields.get("queue"));
         String state = text(fields.get("state"));
         boolean payload = fields.containsKey("payload") || fields.containsKey("payloadBase64");
-        if (queue == null || state == null || !payload || !fields.containsKey("id")) {
-            return new ImportedLine(null, "", line, object(Map.of("payload", line)), null);
+        byte[] settings = fields.get("queueSettings");
+        if (queue != null && settings != null && fields.size() == 2) {
+            return new ImportedLine(queue, Kind.SETTINGS, settings, settings, null);
+        }
+        boolean exported = queue != null && state != null;
+        if (!payload || !fields.containsKey("id") || !(exported || isListed(fields))) {
+            return plain(line);
+        }
+        if (!exported) {
+            fields.remove("key"); // the queue that it was received from would drop the message as a duplicate
         }
         var sent = new LinkedHashMap<String, byte[]>();
         COPIED_FIELDS.forEach(name -> {
@@ -68,10 +90,29 @@ record ImportedLine(
         var stableFields = new LinkedHashMap<>(sent);
         stableFields.put("id", fields.get("id"));
         stableFields.put("sentAt", fields.getOrDefault("sentAt", new byte[0]));
-        copyDurations(fields, sent);
+        Kind kind = Kind.MESSAGE;
+        if (exported && "dead".equals(state)) {
+            kind = Kind.DEAD_LETTER; // which never expires, whatever its TTL
+        } else if (exported) {
+            copyDurations(fields, sent);
+            kind = Duration.ZERO.equals(time(fields.get("ttl"))) ? Kind.EXPIRED : kind;
+        }
         byte[] key = sent.get("key");
         String json = key == null ? null : new String(key, StandardCharsets.UTF_8);
-        return new ImportedLine(queue, state, object(sent), object(stableFields), json);
+        return new ImportedLine(exported ? queue : null, kind, object(sent), object(stableFields), json);
+    }
+
+    static ImportedLine plain(byte[] line) {
+        return new ImportedLine(null, Kind.PLAIN, line, object(Map.of("payload", line)), null);
+    }
+
+    /** Whether the fields are those of a message as the HTTP API and the commands show it. */
+    private static boolean isListed(Map<String, byte[]> fields) throws IOException {
+        String id = text(fields.get("id"));
+        return id != null
+                && id.matches("[0-9]+")
+                && text(fields.get("sentAt")) != null
+                && text(fields.get("contentType")) != null;
     }
 
     /**
@@ -81,7 +122,7 @@ record ImportedLine(
         byte[] compact = Json.compact(message);
         if (compact == null) {
             throw new IOException(Json.unreadableReason(message));
-        } else if (queue == null) {
+        } else if (kind == Kind.PLAIN) {
             return Outgoing.of(message, Response.JSON, SendOptions.none());
         }
         SendJson.Outgoing parsed = SendJson.parseOutgoing(1, compact, false);
@@ -91,7 +132,7 @@ record ImportedLine(
     ImportedLine withoutKey() throws IOException {
         Map<String, byte[]> bare = fields(message);
         bare.remove("key");
-        return new ImportedLine(queue, state, object(bare), stableFields, null);
+        return new ImportedLine(queue, kind, object(bare), stableFields, null);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.routes.SendJson;
+import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -14,6 +15,7 @@ import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
 import io.raftqueue.server.client.terminal.Signals;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +44,9 @@ import picocli.CommandLine.Spec;
                 + " else as text. Each message is stored once, even during a failover.",
         footer = {"", "Exit codes: 0 if everything was stored; 1 if not; 2 on a usage error."})
 public final class SendCommand implements Callable<Integer> {
+    /** The largest {@code maxMessageBytes} that a node can have. */
+    private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
     @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name. The first send creates the queue.")
     private String queue = "";
 
@@ -86,6 +91,9 @@ public final class SendCommand implements Callable<Integer> {
     private long skip;
 
     @Mixin
+    private final EncodingOption encoding = new EncodingOption();
+
+    @Mixin
     private final ServerOptions server = new ServerOptions();
 
     @Spec
@@ -115,6 +123,11 @@ public final class SendCommand implements Callable<Integer> {
         }
         SendOptions options = options();
         message = "-".equals(message) ? null : message; // the conventional name for stdin
+        if (encoding.isSet() && (whole || message != null)) {
+            throw CommandFailure.usage("--encoding applies only to lines of stdin, and a single message is sent "
+                    + "unchanged: declare its encoding, as in --content-type='text/plain; charset=" + encoding.charset()
+                    + "'");
+        }
         ClusterClient.checkQueue(queue);
         try (var sender = new BatchSender(server.connect(), QueueClient.RETRY_TIMEOUT)) {
             send(sender, options);
@@ -130,15 +143,32 @@ public final class SendCommand implements Callable<Integer> {
                         "the message has characters that Java cannot read in this locale: set LC_ALL=C.UTF-8, or "
                                 + "send it on stdin, as in printf %s ... | queue send " + queue);
             }
+            if (new File(message).isFile()) {
+                warn("warning: the message is the name " + message
+                        + ": to send the lines of that file, use \"queue send " + queue + " < " + message + "\"");
+            }
             sendOne(sender, body, options);
         } else if (message != null) {
             throw CommandFailure.usage(
                     "--whole reads the message from stdin: remove either " + message + " or --whole");
         } else if (whole) {
-            sendOne(sender, System.in.readAllBytes(), options);
+            sendOne(sender, readWhole(), options);
         } else {
             sendLines(sender, System.in, options);
         }
+    }
+
+    private byte[] readWhole() throws IOException {
+        byte[] body = System.in.readNBytes(MAX_MESSAGE_BYTES + 1);
+        if (body.length > MAX_MESSAGE_BYTES) {
+            throw CommandFailure.runtime("the input is longer than 16 MiB, the limit for a message; nothing was sent");
+        }
+        var marked = TextInput.charsetOfBom(body);
+        if (contentType == null && marked != null && !marked.equals(StandardCharsets.UTF_8)) {
+            warn("warning: the input is " + marked + ", and --whole sends it unchanged, as bytes: convert it to UTF-8, "
+                    + "or declare it with --content-type");
+        }
+        return body;
     }
 
     private void sendOne(BatchSender sender, byte[] body, SendOptions options) throws InterruptedException {
@@ -177,7 +207,7 @@ public final class SendCommand implements Callable<Integer> {
     /** Without a content type, the body is classified as a node would. JSON must not begin with a byte order mark. */
     private Outgoing outgoing(byte[] body, SendOptions options, @Nullable String messageKey) {
         String type = contentType != null ? contentType : MessageJson.contentType(null, body);
-        byte[] bare = LineReader.stripBom(body);
+        byte[] bare = TextInput.stripBom(body);
         boolean jsonWithBom = bare.length < body.length && MessageJson.isJson(type) && Json.isJson(bare);
         try {
             return Outgoing.of(jsonWithBom ? bare : body, type, messageKey == null ? options : options.key(messageKey));
@@ -195,7 +225,6 @@ public final class SendCommand implements Callable<Integer> {
         if (Output.isTerminal(0)) {
             warn("each line is a message; press Ctrl-D to finish");
         }
-        var lines = new LineReader(in);
         lastStoredLine = skip;
         Signals.onSignal(signal -> {
             if (signals.incrementAndGet() > 1) {
@@ -210,6 +239,12 @@ public final class SendCommand implements Callable<Integer> {
             }
         });
         var progress = new Progress("messages");
+        var warnings = new LineWarnings(contentType, warning -> {
+            progress.clear();
+            warn(warning);
+        });
+        TextInput lines = TextInput.open(in, encoding.charset());
+        String unreadable = null;
         boolean ended = false;
         while (!ended) {
             var batch = new ArrayList<Outgoing>();
@@ -218,15 +253,21 @@ public final class SendCommand implements Callable<Integer> {
             while (batch.size() < BatchSender.MAX_MESSAGES
                     && bytes < maxBatchBytes
                     && (batch.isEmpty() || lines.hasMore())) {
-                byte[] line = lines.next();
+                byte[] line = null;
+                try {
+                    line = lines.readLine(MAX_MESSAGE_BYTES);
+                } catch (TextInput.UnreadableException e) { // the lines before it are still sent
+                    unreadable = e.getMessage();
+                }
                 if (line == null) {
                     ended = true;
                     break;
                 }
-                if (lines.number() > skip && line.length > 0) {
-                    Outgoing next = outgoing(line, options, key == null ? null : key + "-" + lines.number());
+                if (lines.line() > skip && !warnings.skips(lines.line(), line)) {
+                    Outgoing next = outgoing(line, options, key == null ? null : key + "-" + lines.line());
+                    warnings.check(lines.line(), line, next.message().contentType());
                     batch.add(next);
-                    numbers.add(lines.number());
+                    numbers.add(lines.line());
                     bytes += next.size();
                 }
             }
@@ -239,6 +280,10 @@ public final class SendCommand implements Callable<Integer> {
             progress.update(sent);
         }
         progress.clear();
+        if (unreadable != null) {
+            throw CommandFailure.runtime(unreadable + ": correct or remove it; " + progressText());
+        }
+        warnings.finish();
         Output out = server.output();
         out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
     }
