@@ -34,7 +34,7 @@ spec:
             fsGroup: 10001
           containers:
             - name: backup
-              image: raftqueue
+              image: raftqueue:0.3.0
               args: ["backup", "/backups", "--keep=14"]
               env:
                 - name: RAFTQUEUE_SERVER

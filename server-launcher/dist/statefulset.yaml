@@ -3,7 +3,7 @@
 #   queue token ops admin > ops.token                       # writes access.txt
 #   kubectl create secret generic raftqueue-access --from-file=access.txt
 #   kubectl apply -f statefulset.yaml
-#   kubectl rollout status statefulset/raftqueue
+#   sh rollout.sh                                           # waits until all pods are ready
 #   kubectl get secret raftqueue-tls -o jsonpath='{.data.ca\.crt}' | base64 -d > ca.pem
 #
 # For the web UI: kubectl port-forward service/raftqueue 3000, then https://localhost:3000 in a browser.
@@ -12,8 +12,10 @@
 # raftqueue.NAMESPACE.svc to dnsNames. To add tokens, run "queue token" again, then:
 #   kubectl create secret generic raftqueue-access --from-file=access.txt --dry-run=client -o yaml | kubectl apply -f -
 #
-# Upgrade: kubectl set image statefulset/raftqueue node=IMAGE
-# Pods are replaced one at a time, each after the previous one is ready. The leader transfers leadership before it stops.
+# To upgrade, or after any other change to the pod template:
+#   kubectl set image statefulset/raftqueue node=IMAGE
+#   sh rollout.sh
+# It replaces one pod at a time, and only while the others are ready. The leader transfers leadership before it stops.
 #
 # To use your own CA, set its issuer in the last Certificate and remove the resources above it.
 apiVersion: cert-manager.io/v1
@@ -32,7 +34,8 @@ spec:
   commonName: raftqueue-ca
   secretName: raftqueue-ca
   duration: 87600h
-  privateKey: {algorithm: ECDSA, size: 256}
+  # By default a renewal replaces the key, and certificates that it signed before would no longer be trusted.
+  privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Never}
   issuerRef: {name: raftqueue-root}
 ---
 apiVersion: cert-manager.io/v1
@@ -86,7 +89,7 @@ spec:
     - {name: https, port: 3000, targetPort: https}
     - {name: raft, port: 3001, targetPort: raft}
 ---
-# Keeps a majority up while machines are drained.
+# Keeps a majority up while machines are drained, and during rollout.sh.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -103,10 +106,10 @@ metadata:
 spec:
   serviceName: raftqueue-nodes
   replicas: 3
-  # Bootstrap needs all pods at once. Upgrades still replace them one at a time.
+  # No pod is ready without a majority, so they must start together.
   podManagementPolicy: Parallel
-  updateStrategy: {type: RollingUpdate}
-  minReadySeconds: 5
+  # RollingUpdate ignores the disruption budget, and would stop a ready pod while another is down. Use rollout.sh.
+  updateStrategy: {type: OnDelete}
   selector:
     matchLabels: {app: raftqueue}
   template:
@@ -114,12 +117,12 @@ spec:
       labels: {app: raftqueue}
     spec:
       # One pod per machine. Remove this on a test cluster with fewer machines.
-      topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: {app: raftqueue}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: raftqueue}
       # Otherwise Kubernetes adds variables such as RAFTQUEUE_PORT, which look like flags.
       enableServiceLinks: false
       automountServiceAccountToken: false
@@ -133,7 +136,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: node
-          image: raftqueue
+          image: raftqueue:0.3.0
           env:
             - name: RAFTQUEUE_ID
               valueFrom:

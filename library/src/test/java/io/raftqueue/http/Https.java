@@ -35,9 +35,15 @@ final class Https {
 
     /** Returns a builder for an HTTPS server, and registers its address so that {@link RawHttp} uses TLS for it. */
     static HttpAdapterBuilder builder(RaftNode node) {
-        String address = "localhost:" + FreePorts.one();
+        return HttpAdapter.builder(node)
+                .address(register("localhost:" + FreePorts.one()))
+                .tls(tls());
+    }
+
+    /** Makes {@link RawHttp} use TLS for the address, and returns it. */
+    static String register(String address) {
         ADDRESSES.add(address);
-        return HttpAdapter.builder(node).address(address).tls(tls());
+        return address;
     }
 
     static boolean isAt(String address) {

@@ -2,7 +2,11 @@ package io.raftqueue.simulation;
 
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Tools and privileges that a test needs, such as a C compiler, a browser or root. A test that lacks one is skipped on a
@@ -31,6 +35,16 @@ public final class Prerequisites {
             System.out.println("partly skipped, missing: " + prerequisite);
         }
         return available;
+    }
+
+    /** Returns the path of a program, or skips or fails the test. Debian installs servers outside a user's PATH. */
+    public static String executable(String name) {
+        return Stream.of((System.getenv("PATH") + File.pathSeparator + "/usr/sbin").split(File.pathSeparator, -1))
+                .map(directory -> Path.of(directory, name).toAbsolutePath())
+                .filter(Files::isExecutable)
+                .map(Path::toString)
+                .findFirst()
+                .orElseGet(() -> missing(name));
     }
 
     static void failInCi(Map<String, String> environment, String prerequisite) {

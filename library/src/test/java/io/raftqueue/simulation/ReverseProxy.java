@@ -2,7 +2,6 @@ package io.raftqueue.simulation;
 
 import static org.awaitility.Awaitility.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -17,8 +16,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A real nginx or HAProxy on a free loopback port, in front of loopback servers. Apart from addresses and file locations
- * it has the settings of a fresh Debian installation. See {@link Prerequisites} for a machine without it.
+ * A real nginx or HAProxy on a free loopback port, in front of loopback servers. Unless a test supplies a
+ * configuration, it has the settings of a fresh Debian installation. See {@link Prerequisites} for a machine without it.
  */
 public final class ReverseProxy implements AutoCloseable {
     private static final String NGINX = """
@@ -33,14 +32,18 @@ public final class ReverseProxy implements AutoCloseable {
                 fastcgi_temp_path fastcgi;
                 uwsgi_temp_path uwsgi;
                 scgi_temp_path scgi;
-                upstream nodes {
-                    %s
-                }
-                server {
-                    listen 127.0.0.1:%d;
-                    location %s/ {
-                        proxy_pass http://nodes/;
-                    }
+                %s
+            }
+            """;
+
+    private static final String NGINX_SITE = """
+            upstream nodes {
+                %s
+            }
+            server {
+                listen 127.0.0.1:%d;
+                location %s/ {
+                    proxy_pass http://nodes/;
                 }
             }
             """;
@@ -101,11 +104,20 @@ public final class ReverseProxy implements AutoCloseable {
         String upstream = Stream.of(servers)
                 .map(server -> "server " + loopback(server) + ";")
                 .collect(Collectors.joining(" "));
+        return startNginx(port, pathPrefix, NGINX_SITE.formatted(upstream, port, pathPrefix));
+    }
+
+    /** Starts nginx with this content of its {@code http} block, which listens on the port. */
+    public static ReverseProxy nginx(int port, String site) {
+        return startNginx(port, "", site);
+    }
+
+    private static ReverseProxy startNginx(int port, String pathPrefix, String site) {
         return new ReverseProxy(
                 port,
                 pathPrefix,
-                NGINX.formatted(upstream, port, pathPrefix),
-                List.of(executable("nginx"), "-p", ".", "-c", "proxy.conf", "-e", "stderr"));
+                NGINX.formatted(site),
+                List.of(Prerequisites.executable("nginx"), "-p", ".", "-c", "proxy.conf", "-e", "stderr"));
     }
 
     /** Starts HAProxy, which balances requests round-robin. */
@@ -114,27 +126,22 @@ public final class ReverseProxy implements AutoCloseable {
         String backends = IntStream.range(0, servers.length)
                 .mapToObj(i -> "    server node" + i + " " + loopback(servers[i]))
                 .collect(Collectors.joining("\n"));
+        return haproxy(port, HAPROXY.formatted(port, backends));
+    }
+
+    /** Starts HAProxy with this configuration, which listens on the port. */
+    public static ReverseProxy haproxy(int port, String configuration) {
         return new ReverseProxy(
-                port, "", HAPROXY.formatted(port, backends), List.of(executable("haproxy"), "-db", "-f", "proxy.conf"));
+                port, "", configuration, List.of(Prerequisites.executable("haproxy"), "-db", "-f", "proxy.conf"));
     }
 
     /** Skips or fails the current test unless both programs are installed. */
     public static void requireInstalled() {
-        List.of("nginx", "haproxy").forEach(ReverseProxy::executable);
+        List.of("nginx", "haproxy").forEach(Prerequisites::executable);
     }
 
     private static String loopback(String server) {
         return "127.0.0.1" + server.substring(server.lastIndexOf(':'));
-    }
-
-    /** Debian installs both programs outside an ordinary user's PATH. */
-    private static String executable(String name) {
-        return Stream.of((System.getenv("PATH") + File.pathSeparator + "/usr/sbin").split(File.pathSeparator, -1))
-                .map(directory -> Path.of(directory, name).toAbsolutePath())
-                .filter(Files::isExecutable)
-                .map(Path::toString)
-                .findFirst()
-                .orElseGet(() -> Prerequisites.missing(name));
     }
 
     private boolean isListening() throws IOException {

@@ -150,6 +150,24 @@ class DistTest {
                 .containsExactlyElementsOf(names);
     }
 
+    /** An image without a tag is pulled on every start, so any restart could upgrade one node. */
+    @Test
+    void manifestsNameTheImageOfThisVersion() throws Exception {
+        String image = "raftqueue:" + version();
+        assertThat(file("Dockerfile")).contains("-t " + image + " ");
+        for (String name : List.of("statefulset.yaml", "backup-cronjob.yaml")) {
+            assertThat(KubernetesFile.read(name).objects())
+                    .flatExtracting(object -> object.findValuesAsText("image"))
+                    .containsExactly(image);
+        }
+    }
+
+    @Test
+    void renewalKeepsTheKeyOfTheCa() throws Exception {
+        JsonNode ca = KubernetesFile.read("statefulset.yaml").object("Certificate", "raftqueue-ca");
+        assertThat(ca.at("/spec/privateKey/rotationPolicy").asText()).isEqualTo("Never");
+    }
+
     /** With DynamicUser, /var/lib/raftqueue is a symbolic link, and a backup of it contains no data. */
     @Test
     void theServiceKeepsItsDataInARealDirectory() throws Exception {

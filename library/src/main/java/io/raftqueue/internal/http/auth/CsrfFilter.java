@@ -16,6 +16,8 @@ import java.util.regex.Pattern;
  */
 public final class CsrfFilter {
     private static final Pattern IP_ADDRESS = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}|\\[[0-9a-f:.%]+]");
+    private static final String FORWARD_HOST =
+            "the proxy in front of this server must forward the Host header (nginx: proxy_set_header Host $http_host)";
 
     private final Set<String> names = new HashSet<>();
 
@@ -56,17 +58,17 @@ public final class CsrfFilter {
         boolean sameOrigin = "same-origin".equals(site);
         if (!sameOrigin && origin != null && (host == null || !origin.endsWith("//" + host))) {
             throw Problem.CROSS_SITE_REQUEST.reject(
-                    "the browser reports a cross-site request (Origin); if it came from this server's web UI, the"
-                            + " proxy in front of this server must forward the Host header");
+                    "the browser reports a cross-site request (Origin); if it came from this server's web UI, "
+                            + FORWARD_HOST);
         }
         if (!isBrowser(headers)) {
             return;
         }
         if (host != null && !hostTrusted && !isAllowedHost(host)) {
             // DNS rebinding: the owner of a host name can point it at this server, making their pages same-origin.
-            throw Problem.CROSS_SITE_REQUEST.reject("the browser used the host name " + Uri.abbreviate(host)
+            throw Problem.CROSS_SITE_REQUEST.reject("the request is for the host name " + Uri.abbreviate(host)
                     + ", which is not a name of this server: use localhost or an IP address, or start the server with"
-                    + " -host and that name");
+                    + " -host and that name; if the browser shows another name, " + FORWARD_HOST);
         }
         if (site == null && unsafeGet) {
             // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses.

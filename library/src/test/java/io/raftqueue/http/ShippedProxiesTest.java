@@ -1,0 +1,192 @@
+package io.raftqueue.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Tls;
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.ReverseProxy;
+import io.raftqueue.simulation.TestAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the server's proxy configurations with the real programs. Only addresses, paths and the user differ. */
+@Tag("slow")
+class ShippedProxiesTest {
+    private static final String NGINX = "nginx.conf";
+    private static final String HAPROXY = "haproxy.cfg";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    /** {@code -Dproxy.waitSeconds=70} outlasts the default timeouts of both programs. */
+    private static final Duration LONG_POLL = Duration.ofSeconds(Long.getLong("proxy.waitSeconds", 1));
+
+    private final InMemoryNode node = new InMemoryNode();
+    private final List<HttpAdapter> servers = new ArrayList<>();
+    private ReverseProxy proxy;
+    private String address;
+
+    @TempDir
+    Path directory;
+
+    @BeforeAll
+    static void requirePrograms() {
+        ReverseProxy.requireInstalled();
+    }
+
+    private static String shipped(String file) throws IOException {
+        return Files.readString(Path.of("../server-launcher/dist", file));
+    }
+
+    private void start(String file) throws IOException {
+        Https.AUTHORITY.issue("localhost").writeTo(directory.resolve("queue.pem"));
+        Files.writeString(directory.resolve("raftqueue-ca.pem"), TestAuthority.pem(Https.AUTHORITY.certificate));
+        int port = FreePorts.one();
+        String configuration = shipped(file)
+                .replaceAll("/etc/(nginx|haproxy)", Matcher.quoteReplacement(directory.toString()))
+                .replaceAll("(?m)^ +(user|group) haproxy$", "")
+                .replace("log /dev/log", "log stderr")
+                .replaceAll(" :?443 ", " 127.0.0.1:" + port + " ");
+        for (int i = 1; i <= 3; i++) {
+            String host = "queue" + i + ".internal";
+            Path pem = Https.AUTHORITY.issue(host, "queue.internal").writeTo(directory.resolve(host));
+            String local = "127.0.0.1:" + FreePorts.one();
+            servers.add(
+                    HttpAdapter.builder(node).address(local).tls(Tls.pem(pem)).start());
+            configuration = configuration.replace(host + ":3000", local);
+        }
+        proxy = file.equals(NGINX)
+                ? ReverseProxy.nginx(port, configuration)
+                : ReverseProxy.haproxy(port, configuration);
+        address = Https.register("127.0.0.1:" + port);
+    }
+
+    @AfterEach
+    void stop() {
+        if (proxy != null) {
+            proxy.close();
+        }
+        servers.forEach(HttpAdapter::close);
+    }
+
+    private RawHttp beginLongPoll() throws IOException {
+        var receiver = new RawHttp(address);
+        receiver.write("POST /queues/orders/receive?wait=10m HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
+        await().atMost(TIMEOUT).until(() -> node.waiting("orders") == 1);
+        return receiver;
+    }
+
+    private int send(String body) throws IOException {
+        return RawHttp.once(address, "POST /queues/orders/messages", body).status();
+    }
+
+    private String stored() throws IOException {
+        return RawHttp.once(address, "GET /queues/orders/messages", null).text();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void disconnectedReceiverTakesNoMessage(String file) throws IOException {
+        start(file);
+        beginLongPoll().close();
+
+        await().atMost(TIMEOUT).until(() -> node.waiting("orders") == 0);
+        assertThat(send("order 1")).isEqualTo(201);
+        assertThat(stored()).contains("order 1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void longPollIsNotCutShort(String file) throws IOException {
+        Matcher minutes = Pattern.compile("(?m)^ +(?:proxy_read_timeout|timeout server) (\\d+)m")
+                .matcher(shipped(file));
+        assertThat(minutes.find()).isTrue();
+        assertThat(Duration.ofMinutes(Long.parseLong(minutes.group(1))))
+                .isGreaterThan(TimeLimits.MAX_WAIT.plusMinutes(1));
+
+        start(file);
+        try (RawHttp receiver = beginLongPoll()) {
+            await().during(LONG_POLL).atMost(LONG_POLL.plus(TIMEOUT)).until(() -> node.waiting("orders") == 1);
+            assertThat(send("order 1")).isEqualTo(201);
+            assertThat(receiver.read().text()).contains("order 1");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void largeBatchIsAccepted(String file) throws IOException {
+        start(file);
+        String batch = Collections.nCopies(30, '"' + "x".repeat(100_000) + '"').toString();
+
+        assertThat(RawHttp.once(address, "POST /queues/orders/messages:batch", batch)
+                        .status())
+                .isEqualTo(201);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void deadNodeFailsNoSendAndDuplicatesNone(String file) throws IOException {
+        start(file);
+        servers.remove(0).close();
+
+        for (int i = 0; i < 6; i++) {
+            assertThat(send("order " + i)).isEqualTo(201);
+        }
+        assertThat(stored())
+                .containsOnlyOnce("order 0")
+                .containsOnlyOnce("order 3")
+                .contains("order 5");
+    }
+
+    /** Without Sec-Fetch-Site, the node can only compare Origin with Host. */
+    @ParameterizedTest
+    @ValueSource(strings = {NGINX, HAPROXY})
+    void webUiCanPostAndOtherSitesCannot(String file) throws IOException {
+        start(file);
+
+        assertThat(postFromBrowser("Origin: https://" + address).status()).isEqualTo(201);
+        assertThat(postFromBrowser("Origin: https://" + address, "Sec-Fetch-Site: same-origin")
+                        .status())
+                .isEqualTo(201);
+        assertThat(postFromBrowser("Origin: https://other.example").status()).isEqualTo(403);
+    }
+
+    /** By default, nginx replaces Host with the name of its upstream block. */
+    @Test
+    void webUiBehindDefaultNginxIsToldToForwardHost() throws IOException {
+        servers.add(HttpAdapter.builder(node).address("127.0.0.1:0").start());
+        proxy = ReverseProxy.nginx("", servers.get(0).address());
+        address = proxy.address().substring("http://".length());
+        String origin = "Origin: " + proxy.address();
+
+        for (RawHttp.RawResponse response : List.of(
+                postFromBrowser(origin),
+                postFromBrowser(origin, "Sec-Fetch-Site: same-origin"),
+                postFromBrowser("Sec-Fetch-Site: none"))) {
+            assertThat(response.status()).isEqualTo(403);
+            assertThat(response.text())
+                    .contains("proxy_set_header Host $http_host")
+                    .doesNotContain("the browser used");
+        }
+    }
+
+    private RawHttp.RawResponse postFromBrowser(String... headers) throws IOException {
+        return RawHttp.once(
+                address, "POST /queues/orders/messages HTTP/1.1", List.of(headers), "order".getBytes(UTF_8));
+    }
+}
