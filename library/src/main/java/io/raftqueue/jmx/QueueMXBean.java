@@ -36,13 +36,21 @@ public interface QueueMXBean {
     @Description("Redeliveries since the queue was created")
     long getRedelivered();
 
-    /** @since 0.3.0 */
+    /**
+     * Returns the number of failed deliveries.
+     *
+     * @since 0.3.0
+     */
     @Description("Deliveries that were nacked or rejected, or whose lease expired")
     default long getFailed() {
         return 0;
     }
 
-    /** @since 0.3.0 */
+    /**
+     * Returns whether dead letters make this node refuse leases.
+     *
+     * @since 0.3.0
+     */
     @Description("Whether this node refuses leases because dead letters take too much heap: requeue or delete some")
     default boolean isLeasesRefused() {
         return false;
@@ -108,13 +116,21 @@ public interface QueueMXBean {
     @Description("Makes all dead letters ready again, and returns how many there were")
     int requeueAll();
 
-    /** @since 0.3.0 */
+    /**
+     * Ends the delay or lease of a message.
+     *
+     * @since 0.3.0
+     */
     @Description("Makes a delayed or leased message ready now; a worker that holds it can no longer acknowledge it")
     default String release(@Description("The id of the message, as browse shows it") long id) {
         throw new UnsupportedOperationException("release");
     }
 
-    /** @since 0.3.0 */
+    /**
+     * Lists the consumers that hold leases.
+     *
+     * @since 0.3.0
+     */
     @Description("Lists the consumers that hold leases, one line each")
     default List<String> consumers() {
         throw new UnsupportedOperationException("consumers");

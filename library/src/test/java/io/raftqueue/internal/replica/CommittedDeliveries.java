@@ -144,6 +144,11 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
             });
         } else if (command instanceof DeliveryCommand.Rewrite) {
             rewritten += command.bodies();
+        } else if (command instanceof DeliveryCommand.RequeueEdited edit
+                && result instanceof Result.Requeued requeued) {
+            onEdited(jobs.get(edit.id()), requeued.count());
+        } else if (command instanceof DeliveryCommand.MakeReady ready && result instanceof Result.Requeued requeued) {
+            onMadeReady(jobs.get(ready.id()), requeued.count());
         } else if (command instanceof DeliveryCommand.Requeue && result instanceof Result.Requeued requeued) {
             jobs.values().stream()
                     .filter(job -> job.dead)
@@ -152,6 +157,26 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
                         job.dead = false;
                         job.deliveries = 0;
                     });
+        }
+    }
+
+    private void onEdited(Job job, int count) {
+        if (job.dead != (count == 1)) {
+            onViolation.accept("edited: " + count + " reported for " + job);
+        } else if (job.dead) {
+            job.dead = false;
+            job.deliveries = 0;
+        }
+    }
+
+    private void onMadeReady(Job job, int count) {
+        if (count == 0 ? job.until > 0 : job.gone || job.dead) {
+            onViolation.accept("made ready: " + count + " reported for " + job);
+        } else if (count == 1) {
+            job.deliveries -= job.until > 0 ? 1 : 0;
+            job.fenced = true;
+            job.until = 0;
+            job.notBefore = 0;
         }
     }
 

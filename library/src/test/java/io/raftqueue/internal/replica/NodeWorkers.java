@@ -135,11 +135,32 @@ final class NodeWorkers {
             submit(at, new Command.Take(QUEUE, 1 + nodes.random.nextInt(3)));
         } else {
             readAll(at);
+            repair(at, roll % 2 == 0);
+        }
+    }
+
+    /** Edits a dead letter, or ends a lease or delay, as this member sees them. The edit changes only the size. */
+    private void repair(SimulatedMember at, boolean edit) {
+        if (!SimulatedNodes.isRunning(at) || at.isOff()) {
+            return;
+        }
+        Set<StoredState> states = edit ? StoredState.DEAD : EnumSet.of(StoredState.LEASED, StoredState.DELAYED);
+        for (StoredMessage message : at.core.state().messages(QUEUE, states, 0, 1)) {
+            Job job = model.job(message.id());
+            if (edit && job != null) {
+                submit(at, new DeliveryCommand.RequeueEdited(QUEUE, message.id(), body(64, job.value)));
+            } else if (!edit) {
+                submit(at, new DeliveryCommand.MakeReady(QUEUE, message.id()));
+            }
         }
     }
 
     private MessageBody body(int bytes) {
-        byte[] payload = ByteBuffer.allocate(bytes).putLong(nextValue++).array();
+        return body(bytes, nextValue++);
+    }
+
+    private static MessageBody body(int bytes, long value) {
+        byte[] payload = ByteBuffer.allocate(bytes).putLong(value).array();
         return new MessageBody(payload, "application/octet-stream", Map.of(), 0, null);
     }
 
