@@ -1,12 +1,16 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -14,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The commands of this build work against a node of each release. */
+/** The commands and nodes of this build work with a node of each release. */
 @Tag("campaign")
 class ReleasedNodesIT {
     @RegisterExtension
@@ -74,5 +78,58 @@ class ReleasedNodesIT {
         assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":38}");
         assertThat(run("receive", "orders")).isEqualTo(new CommandRun(3, "", ""));
         assertThat(run("receive", "none", "--wait=10m").err()).startsWith("there is no queue none");
+    }
+
+    /** Level 7 must stay off while a node of the third release is a member, or that node would stop or diverge. */
+    @Test
+    void level7StartsWhenTheLastNodeIsUpgraded() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        NodeProcess current = cluster.start(0);
+        cluster.start(1);
+        cluster.start(2, ReleasedJars.of("2d4fa509"));
+        cluster.awaitFormed();
+        current.post("/queues/orders/messages:batch", "[1,2]");
+        String receipt = current.post("/queues/orders/lease?consumer=early", "")
+                .json()
+                .at("/messages/0/receipt")
+                .asText();
+        assertThat(current.post("/queues/orders/deliveries/" + receipt + "/reject", "")
+                        .status())
+                .isEqualTo(204);
+        assertThat(current.post("/queues/orders/lease?consumer=early&lease=1h", "")
+                        .status())
+                .isEqualTo(200);
+
+        assertThat(current.post("/queues/orders/messages/2/release", "").body())
+                .contains("\"status\":503", "upgrade the others");
+        assertThat(current.get("/queues/orders/consumers").body()).doesNotContain("early");
+        awaitEqualHashes(cluster);
+
+        assertThat(cluster.node(2).terminate()).isZero();
+        NodeProcess upgraded = cluster.start(2);
+        cluster.awaitFormed();
+        await().atMost(NodeProcess.TIMEOUT)
+                .until(() ->
+                        current.post("/queues/orders/messages/2/release", "").status() == 204);
+        assertThat(current.post("/queues/orders/dead/1/requeue", "3").status()).isEqualTo(200);
+        assertThat(current.post("/queues/orders/lease?consumer=late&lease=1h", "")
+                        .body())
+                .contains("\"payload\":3");
+        assertThat(upgraded.get("/queues/orders/consumers").body()).contains("\"name\":\"late\",\"member\":\"node01\"");
+        awaitEqualHashes(cluster);
+    }
+
+    private static void awaitEqualHashes(ThreeNodeCluster cluster) {
+        await().atMost(NodeProcess.TIMEOUT).until(() -> {
+            Set<String> states = new HashSet<>();
+            for (int node = 0; node < 3; node++) {
+                JsonNode stats = cluster.node(node).get("/stats").json();
+                states.add(stats.path("last_log_index").asText() + " "
+                        + stats.path("state_hash").asText());
+                states.add(stats.path("state_hash_index").asText() + " "
+                        + stats.path("state_hash").asText());
+            }
+            return states.size() == 1;
+        });
     }
 }

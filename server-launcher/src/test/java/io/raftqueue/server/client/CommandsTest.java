@@ -111,7 +111,9 @@ class CommandsTest {
         assertThat(queue("release", "repairs", "0").code()).isEqualTo(CommandFailure.USAGE);
 
         assertThat(queueWithStdin("", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.USAGE);
-        assertThat(queueWithStdin("{\"n\":1}", "edit", "repairs", "1").lines()).containsExactly("{\"requeued\":1}");
+        assertThat(queueWithStdin("{\"n\":1}".getBytes(StandardCharsets.UTF_16), "edit", "repairs", "1")
+                        .lines())
+                .containsExactly("{\"requeued\":1}");
         assertThat(queueWithStdin("again", "edit", "repairs", "1").code()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(bodies("repairs")).containsExactly("{\"n\":1}");
     }

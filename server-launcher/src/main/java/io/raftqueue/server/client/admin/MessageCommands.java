@@ -3,13 +3,17 @@ package io.raftqueue.server.client.admin;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +93,11 @@ public final class MessageCommands {
             byte[] payload;
             try {
                 payload = System.in.readNBytes(CommandCodec.MAX_BATCH_BYTES + 1);
+                if (contentType == null
+                        && payload.length <= CommandCodec.MAX_BATCH_BYTES
+                        && TextInput.charsetOfBom(payload) != null) {
+                    payload = toUtf8(payload);
+                }
             } catch (IOException e) {
                 throw CommandFailure.runtime("stdin cannot be read: " + CommandFailure.oneLine(e));
             }
@@ -100,6 +109,16 @@ public final class MessageCommands {
                         "stdin has more than " + CommandCodec.MAX_BATCH_BYTES + " bytes: it must be a single payload");
             }
             return payload;
+        }
+
+        /** Editors on Windows add a byte order mark or save as UTF-16, which would turn corrected JSON into bytes. */
+        private static byte[] toUtf8(byte[] marked) throws IOException {
+            TextInput in = TextInput.open(new ByteArrayInputStream(marked), StandardCharsets.UTF_8);
+            var out = new ByteArrayOutputStream(marked.length);
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                out.write(next);
+            }
+            return out.toByteArray();
         }
     }
 
