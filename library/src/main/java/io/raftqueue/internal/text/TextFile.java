@@ -41,7 +41,7 @@ public final class TextFile {
         TextInput in = TextInput.openDocument(new ByteArrayInputStream(bytes), UTF_8);
         var out = new ByteArrayOutputStream(bytes.length);
         for (int next = in.read(); next >= 0; next = in.read()) {
-            out.write(next == '\r' ? '\n' : next);
+            out.write(next);
         }
         return out.toString(UTF_8);
     }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A byte order mark (BOM) selects the encoding. It is dropped at the start of every line, because files get
  *       concatenated.
  *   <li>UTF-8 input is not validated, so lines of arbitrary bytes pass unchanged.
- *   <li>LF and CRLF end a line. A lone CR does too, unless the first line ended with LF or CRLF: it is then data.
+ *   <li>LF and CRLF end a line. A lone CR does too, unless {@link #open} finds an LF in the first part of the
+ *       input: CR is then data, as in HL7 messages.
  * </ul>
  *
  * <p>A line is returned as soon as it is complete, so the input may be a slow pipe.
@@ -63,6 +64,7 @@ public final class TextInput {
 
     private LineEnds lineEnds = LineEnds.UNKNOWN;
     private boolean afterCr;
+    private boolean sawLf;
     private boolean atLineStart = true;
     private long line;
 
@@ -94,10 +96,15 @@ public final class TextInput {
         return new TextInput(in, marked == null ? fallback : marked, head, ended);
     }
 
-    /** As {@link #open}, for formats that have no NUL characters, so that UTF-16 is recognized without a BOM. */
+    /**
+     * As {@link #open}, for formats whose data has neither NUL nor CR: UTF-16 is recognized without a BOM, and every CR
+     * ends a line.
+     */
     public static TextInput openDocument(InputStream in, Charset fallback) throws IOException {
         byte[] head = in.readNBytes(4);
-        return new TextInput(in, charsetOf(head, fallback), head, head.length < 4);
+        var document = new TextInput(in, charsetOf(head, fallback), head, head.length < 4);
+        document.lineEnds = LineEnds.ANY;
+        return document;
     }
 
     /** Returns the encoding that {@link #openDocument} chooses for input that starts with these bytes. */
@@ -148,6 +155,11 @@ public final class TextInput {
     /** Returns the number of the line that was last read from, starting at 1. */
     public long line() {
         return line;
+    }
+
+    /** Whether an LF came after lone CRs were taken for line ends, so that those may have been data. */
+    public boolean hasMixedLineEnds() {
+        return lineEnds == LineEnds.ANY && sawLf;
     }
 
     /** Whether input can be read without blocking. */
@@ -205,6 +217,10 @@ public final class TextInput {
         position++;
         line += atLineStart ? 1 : 0;
         atLineStart = false;
+        if (next == '\r' && lineEnds == LineEnds.UNKNOWN && hasLaterLf()) {
+            lineEnds = LineEnds.LF;
+        }
+        sawLf |= next == '\n';
         if (next == '\r' && (lineEnds != LineEnds.LF || peek(0) == '\n' || peek(0) < 0)) {
             afterCr = true;
             next = '\n';
@@ -213,6 +229,18 @@ public final class TextInput {
         }
         atLineStart = next == '\n';
         return next;
+    }
+
+    /** Whether the buffer has an LF that is not part of this line end. Does not block. */
+    private boolean hasLaterLf() {
+        boolean later = false;
+        for (int i = position; i < text.length; i++) {
+            if (text[i] == '\n') {
+                return later;
+            }
+            later |= text[i] != '\r';
+        }
+        return false;
     }
 
     private int peek(int offset) throws IOException {

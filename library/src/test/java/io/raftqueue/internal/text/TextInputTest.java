@@ -64,6 +64,16 @@ class TextInputTest {
     }
 
     @Test
+    void crInTheFirstLineIsDataOrIsReported() throws IOException {
+        byte[] hl7 = "MSH\rPID\nMSH\rPID\n".getBytes(UTF_8);
+        assertThat(lines(input(hl7, MAX))).containsExactly("MSH\rPID", "MSH\rPID");
+
+        TextInput slow = input(hl7, 1);
+        assertThat(lines(slow)).hasSize(4);
+        assertThat(slow.hasMixedLineEnds()).isTrue();
+    }
+
+    @Test
     void bytesPassUnchanged() throws IOException {
         byte[] bytes = "\u00ef\u00bbJ\u00f6rg\0".getBytes(ISO_8859_1);
         assertThat(input(bytes, 1).readLine(MAX)).isEqualTo(bytes);

@@ -24,7 +24,7 @@ final class JsonValues {
 
     /** Receives the values in order. */
     interface Sink {
-        /** @param json not validated if it is a single line; compacted otherwise */
+        /** Takes a single line, which is not validated, or compacted JSON. */
         void accept(long line, byte[] json) throws IOException, InterruptedException;
 
         void reject(long line, String reason);

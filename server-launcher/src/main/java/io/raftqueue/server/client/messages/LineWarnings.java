@@ -75,7 +75,9 @@ final class LineWarnings {
             return;
         }
         if (contains(line, '\r')) {
-            warn(number, "contains a CR, which stays in the message because line 1 ends with LF");
+            warn(
+                    number,
+                    "contains a CR, which stays in the message because lines end with LF: to split there, convert the line ends");
         }
         if (json && ENVELOPE.matcher(prefix).lookingAt()) {
             warn(
@@ -101,7 +103,10 @@ final class LineWarnings {
     }
 
     /** Reports what is known only at the end of the input. */
-    void finish() {
+    void finish(boolean mixedLineEnds) {
+        if (mixedLineEnds) {
+            out.accept("warning: some lines end with CR and others with LF, and the input was split at both");
+        }
         if (count == 1 && firstIsArray) {
             out.accept("warning: the JSON array is sent as one message: \"queue import --to=QUEUE --split\" sends its "
                     + "elements");

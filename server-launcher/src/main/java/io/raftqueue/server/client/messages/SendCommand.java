@@ -283,7 +283,7 @@ public final class SendCommand implements Callable<Integer> {
         if (unreadable != null) {
             throw CommandFailure.runtime(unreadable + ": correct or remove it; " + progressText());
         }
-        warnings.finish();
+        warnings.finish(lines.hasMixedLineEnds());
         Output out = server.output();
         out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
     }
