@@ -229,7 +229,7 @@ public abstract class ProxiedNodeFixture {
 
     QueueClient connect(Duration timeout) throws InterruptedException {
         var cluster = new ClusterClient(List.of(ServerAddress.of(address(), false)), ClientCredentials.NONE);
-        return QueueClient.open(cluster, timeout);
+        return QueueClient.open(cluster, timeout, "admin");
     }
 
     static Outgoing outgoing(String json) {

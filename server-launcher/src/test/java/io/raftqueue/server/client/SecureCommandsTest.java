@@ -30,6 +30,24 @@ class SecureCommandsTest {
     @TempDir
     Path directory;
 
+    @Test
+    void adviceForAWrongTokenNamesTheRolesOfTheCommand() throws Exception {
+        Path access = directory.resolve("access.txt");
+        var unused = AccessFile.addToken(access, "ops", List.of("admin"));
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http = HttpAdapter.builder(node)
+                        .address("127.0.0.1:0")
+                        .access(access)
+                        .start()) {
+            var environment =
+                    Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", "rq_wrong");
+            Map.of("receive a", "receive", "work a -- cat", "receive", "move a b", "receive,send", "purge a", "admin")
+                    .forEach((command, roles) -> assertThat(CommandRun.queue(environment, command.split(" ", -1))
+                                    .err())
+                            .contains("queue token NAME " + roles + "\""));
+        }
+    }
+
     /** The documented rotation: add a token, give it to the clients, revoke the old one. */
     @Test
     @Timeout(120)

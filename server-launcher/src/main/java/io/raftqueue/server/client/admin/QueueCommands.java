@@ -32,8 +32,9 @@ public final class QueueCommands {
 
     private QueueCommands() {}
 
-    private static QueueClient open(ServerOptions server) throws InterruptedException {
-        return QueueClient.open(server.connect().retryingFor(QueueClient.RETRY_TIMEOUT), QueueClient.RETRY_TIMEOUT);
+    private static QueueClient open(ServerOptions server, String roles) throws InterruptedException {
+        return QueueClient.open(
+                server.connect().retryingFor(QueueClient.RETRY_TIMEOUT), QueueClient.RETRY_TIMEOUT, roles);
     }
 
     private static void print(Output out, String done, String name, long number) {
@@ -166,7 +167,7 @@ public final class QueueCommands {
                         id + " is not a valid message id: \"queue dead " + queue + "\" lists the ids");
             }
             ClusterClient.checkQueue(queue);
-            try (QueueClient client = open(server)) {
+            try (QueueClient client = open(server, "admin")) {
                 return requeue(client);
             }
         }
@@ -228,7 +229,7 @@ public final class QueueCommands {
         public @Nullable Integer call() throws InterruptedException {
             ClusterClient.checkQueue(queue);
             long purged = 0;
-            try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT)) {
+            try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT, "admin")) {
                 QueueClient.Counts counts = client.counts(queue);
                 long count = dead ? counts.dead() : counts.ready() + counts.delayed() + counts.leased();
                 if (count > 0 || question.isAnswered()) { // messages that arrive after the count need a yes too
@@ -309,7 +310,7 @@ public final class QueueCommands {
             ClusterClient.checkQueue(from);
             ClusterClient.checkName(to);
             var progress = new Progress("messages");
-            try (QueueClient client = open(server);
+            try (QueueClient client = open(server, "receive,send");
                     BatchReader reader = BatchReader.open(client, from)) {
                 try {
                     while (moved < max && moveBatch(client, reader)) {

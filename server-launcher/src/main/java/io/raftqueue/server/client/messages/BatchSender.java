@@ -33,7 +33,7 @@ final class BatchSender implements AutoCloseable {
 
     private QueueClient client() throws InterruptedException {
         if (client == null) {
-            client = QueueClient.open(cluster, timeout);
+            client = QueueClient.open(cluster, timeout, "send");
         }
         return client;
     }

@@ -4,6 +4,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
+import io.raftqueue.server.client.terminal.CommandFailure;
 
 /**
  * Finds a server that responds, and whether its cluster serves {@link io.raftqueue.RaftQueueClient}. That client treats
@@ -18,7 +19,7 @@ final class ProtocolProbe {
 
     private ProtocolProbe() {}
 
-    static boolean isSupported(ClusterClient cluster) throws InterruptedException {
+    static boolean isSupported(ClusterClient cluster, String roles) throws InterruptedException {
         ClusterClient.Request request = cluster.post("/client")
                 .header("Content-Type", MessageJson.OCTETS)
                 .body(REQUEST)
@@ -26,6 +27,11 @@ final class ProtocolProbe {
         NodeClient.Response response = request.execute();
         if (response.status() == 404 || (response.status() == 403 && response.problem() == null)) {
             return false; // a node of 0.1.0, or a proxy that forwards only some paths
+        }
+        if (response.status() == 401) { // the node cannot know what the command needs, and suggests the role send
+            throw CommandFailure.runtime(CommandFailure.oneLine(request.toFailure(response))
+                    .replace("needs a role", "needs role " + roles)
+                    .replace("NAME send", "NAME " + roles));
         }
         String body = response.body();
         if (response.status() != 200 || body.length() < 2 || body.charAt(0) != VERSION) {

@@ -30,9 +30,10 @@ public interface QueueClient extends AutoCloseable {
      *
      * @param cluster its retry timeout applies to connecting
      * @param timeout how long later calls are retried
+     * @param roles the roles that the command needs, for the advice if its token is rejected
      */
-    static QueueClient open(ClusterClient cluster, Duration timeout) throws InterruptedException {
-        return ProtocolProbe.isSupported(cluster)
+    static QueueClient open(ClusterClient cluster, Duration timeout, String roles) throws InterruptedException {
+        return ProtocolProbe.isSupported(cluster, roles)
                 ? new LibraryQueueClient(cluster.openClient(timeout))
                 : new LegacyQueueClient(cluster, timeout);
     }

@@ -49,7 +49,7 @@ public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
         Duration maxWait = OptionValue.duration("--wait", wait, Duration.ZERO, TimeLimits.MAX_WAIT);
         checkMax(max, 1);
         ClusterClient.checkQueue(queue);
-        try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT);
+        try (QueueClient client = QueueClient.open(server.connect(), QueueClient.RETRY_TIMEOUT, "receive");
                 BatchReader reader = BatchReader.open(client, queue)) {
             Output out = server.output();
             // The reader of a pipe may exit after any message, and the next one must then stay in the queue.

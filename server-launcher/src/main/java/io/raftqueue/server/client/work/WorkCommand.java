@@ -198,7 +198,7 @@ public final class WorkCommand extends SingleQueueCommand {
                 if (response.status() == 403 && response.problem() != null) {
                     throw check.toFailure(response);
                 }
-                QueueClient client = QueueClient.open(cluster, CALL_TIMEOUT);
+                QueueClient client = QueueClient.open(cluster, CALL_TIMEOUT, "receive");
                 onSuccess();
                 return client;
             } catch (CommandFailure e) {
