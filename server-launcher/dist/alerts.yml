@@ -60,6 +60,21 @@ groups:
         expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000
         annotations: { summary: "The oldest message in {{ $labels.queue }} has waited for over ten minutes. Check that its workers are running." }
 
+      - alert: QueueGroupsBlocked
+        expr: max by (job, queue) (min_over_time(raftqueue_queue_blocked[5m])) > 0 and max by (job, queue) (min_over_time(raftqueue_queue_oldest_age_millis[5m])) > 60000 and (max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) > 0 or max by (job, queue) (increase(raftqueue_queue_acknowledged_total[5m])) == 0)
+        for: 1m
+        annotations: { summary: "Messages in {{ $labels.queue }} are stuck behind an earlier message of their group. queue status names the message and its error." }
+
+      - alert: QueueDeliveriesFail
+        expr: max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) > max by (job, queue) (increase(raftqueue_queue_acknowledged_total[10m])) and max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) >= 3
+        for: 2m
+        annotations: { summary: "Most deliveries of {{ $labels.queue }} fail. queue status names the error; fix the consumers, or pause the queue." }
+
+      - alert: QueueLeasesRefused
+        expr: max by (job, queue) (raftqueue_queue_leases_refused) == 1
+        for: 10s
+        annotations: { summary: "Dead letters take too much heap, and the workers of {{ $labels.queue }} get nothing. Requeue or delete some with queue errors." }
+
       - alert: QueueClocksDiffer
         expr: max by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) - min by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) > 5
         for: 5m

@@ -64,7 +64,14 @@ public enum NodeFigure {
             "Whole days until this node's certificate expires: replace the file, which is reloaded " + "automatically"),
     /** Plaintext connections from other members to a node that has certificates. */
     PLAIN_CONNECTIONS("Plaintext connections from other members: once it is 0 on all nodes for an hour, TLS can be "
-            + "required");
+            + "required"),
+    /**
+     * Log entries that this node knows to be committed but has not applied yet.
+     *
+     * @since 0.3.0
+     */
+    LAG_ENTRIES(
+            "Committed log entries that this node has not applied yet: if it grows, its disk or network is too slow");
 
     private final String description;
 

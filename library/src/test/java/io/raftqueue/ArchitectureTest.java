@@ -265,8 +265,11 @@ class ArchitectureTest {
                         HTTP,
                         HTTP + ".auth..",
                         HTTP + ".json..",
+                        "io.raftqueue.codec..",
                         INTERNAL + "access..",
-                        INTERNAL + "text.."),
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        "org.slf4j.."),
                 rule(
                         HTTP + ".server..",
                         API,

@@ -10,11 +10,15 @@ import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Role;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -205,6 +209,97 @@ class WebUiTest {
         assertThat(orders.deadLetters().size()).isZero();
     }
 
+    private static Locator link(Page page, String name) {
+        return page.getByRole(
+                AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true));
+    }
+
+    @Test
+    void deadLettersAreHandledByErrorBySelectionAndByEditing() {
+        RaftQueue<String> parcels = queue("parcels");
+        var ids = new ArrayList<Long>();
+        for (int i = 1; i <= 5; i++) {
+            ids.add(parcels.send("parcel " + i));
+            deadLetter(parcels, i <= 3 ? "<b>no street " + i + "\n\tat Labels.print" : "too heavy");
+        }
+        Page page = open("#/queues/parcels/dead");
+        assertThat(page.locator(".errors tbody th")).hasText(new String[] {"<b>no street #", "too heavy"});
+        page.locator("summary").first().click();
+        assertThat(page.locator(".detail .error-text").innerText()).contains("1\n\tat Labels");
+        button(page, "Edit and requeue…").click();
+        page.locator("dialog textarea").fill("parcel 1, High Street");
+        button(page, "Save and requeue").click();
+        assertThat(page.locator("summary")).hasCount(4);
+        assertThat(page.locator(".errors tbody tr")).hasCount(2);
+
+        button(page, "Requeue these…").first().click();
+        button(page, "Requeue 2 dead letters").click();
+        assertThat(page.locator("summary")).hasCount(2);
+        page.getByLabel("Select message " + ids.get(4)).check();
+        button(page, "Delete selected…").click();
+        button(page, "Delete 1 dead letter").click();
+        assertThat(page.locator("summary")).hasCount(1);
+
+        assertThat(parcels.browse(9))
+                .extracting(message -> message.payload())
+                .containsExactly("parcel 1, High Street", "parcel 2", "parcel 3");
+        assertThat(parcels.deadLetters().browse(9))
+                .extracting(dead -> dead.message().id())
+                .containsExactly(ids.get(3));
+        NODES.get(0).deleteQueue("parcels").join();
+    }
+
+    @Test
+    void aBlockedGroupLeadsToItsBlocker() {
+        RaftQueue<String> accounts = queue("accounts");
+        long id = accounts.send("first", SendOptions.none().group("anna"));
+        accounts.send("second", SendOptions.none().group("anna"));
+        String receipt = accounts.leaseAsync(Duration.ofSeconds(10)).join().receipt();
+        accounts.settleAsync(List.of(receipt), Settlement.nack(Duration.ofHours(1), "frozen"))
+                .join();
+        Page page = open("");
+        assertThat(page.locator(".issues"))
+                .containsText("In accounts: group anna waits for message " + id + ": frozen");
+        link(page, "Open message " + id).click();
+        button(page, "Make ready").click();
+        assertThat(page.locator("#toast")).hasText("Message " + id + " is ready.");
+
+        assertThat(accounts.leaseAsync(Duration.ofSeconds(10)).join().payload()).isEqualTo("first");
+        link(page, "Leased 1").click();
+        assertThat(page.locator(".consumers tbody tr")).containsText("node01");
+        page.locator("summary").click();
+        button(page, "End lease…").click();
+        button(page, "End lease").click();
+        assertThat(page.locator(".body .none")).hasText("No leased messages.");
+        NODES.get(0).deleteQueue("accounts").join();
+    }
+
+    @Test
+    void aCutListSaysSoAndSearchFindsTheRest() throws IOException {
+        queue("long").sendAll(Collections.nCopies(60, "filler"));
+        byte[] xml = "<order id='A-17'/>".getBytes(StandardCharsets.UTF_8);
+        RawHttp.once(
+                HTTPS.get(0).address(),
+                "POST /queues/long/messages HTTP/1.1",
+                List.of("Content-Type: application/xml"),
+                xml);
+        Page page = open("#/queues/long");
+        assertThat(page.locator(".body")).containsText("Showing the first 50 of 61.");
+        link(page, "Search").click();
+        page.getByLabel("Search for").fill("a-17");
+        button(page, "Search").click();
+        assertThat(page.locator("summary .line")).hasText("<order id='A-17'/>");
+        assertThat(page.locator(".scan")).containsText("Complete: all 61 read.");
+        NODES.get(0).deleteQueue("long").join();
+    }
+
+    @Test
+    void aFollowerShowsItsOwnLag() {
+        int follower = NODES.get(0).status().role() == Role.LEADER ? 1 : 0;
+        Page page = chromium.open("http://" + HTTPS.get(follower).address() + "/", 1280, ColorScheme.LIGHT);
+        assertThat(page.locator(".members tr:has(.tag) td.number").first()).hasText("0");
+    }
+
     @Test
     void settingsAreChanged() {
         queue("mails").send("a");
@@ -285,7 +380,10 @@ class WebUiTest {
         deadLetter(queue("seen"), "it failed");
         queue("seen").send("{}");
         for (ColorScheme colors : List.of(ColorScheme.LIGHT, ColorScheme.DARK)) {
-            for (String path : List.of("", colors == ColorScheme.LIGHT ? "#/queues/seen/settings" : "#/queues/seen")) {
+            for (String path : List.of(
+                    "",
+                    "#/queues/seen/dead",
+                    colors == ColorScheme.LIGHT ? "#/queues/seen/settings" : "#/queues/seen")) {
                 Page page = chromium.openWithoutCsp(url + path, colors == ColorScheme.LIGHT ? 1280 : 390, colors);
                 assertThat(page.locator(".view")).isVisible();
                 assertThat(page.locator("table.queues tbody a, summary, .settings")

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.server.client.terminal.Output;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,6 +15,12 @@ import java.util.TreeMap;
 final class ClusterProblems {
     private ClusterProblems() {}
 
+    /** Returns a problem and its remedy as one line. It may quote a group or an error, which anyone can write. */
+    static String describe(JsonNode problem) {
+        return Output.escapeControls(
+                problem.path("what").asText() + ". " + problem.path("cure").asText());
+    }
+
     /** Returns the problems, starting with those that make requests fail or block. */
     static Set<String> of(ClusterView view) {
         Set<String> critical = new LinkedHashSet<>(); // a set, because most problems are reported by several nodes
@@ -26,8 +33,7 @@ final class ClusterProblems {
                     .computeIfAbsent(node.release(), release -> new ArrayList<>())
                     .add(entry.getKey());
             for (JsonNode problem : node.problems()) {
-                String text = problem.path("what").asText() + ". "
-                        + problem.path("cure").asText();
+                String text = describe(problem);
                 (problem.path("grave").asBoolean() ? critical : others).add(text);
             }
             if (node.problems().isArray()) {

@@ -40,6 +40,11 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         double metric(String name) {
             return metrics.getOrDefault(name, -1.0);
         }
+
+        /** Returns 0 if the node's release lacks the metric. */
+        long queueMetric(String name, String queue) {
+            return (long) Math.max(0, metric("queue_" + name + "{queue=\"" + queue + "\"}"));
+        }
     }
 
     /**
@@ -111,7 +116,7 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
         for (String line : metrics.lines().toList()) {
             if (line.startsWith(BUILD)) {
                 release = line.substring(BUILD.length(), line.indexOf('"', BUILD.length()));
-            } else if (line.startsWith(PREFIX) && line.indexOf('{') < 0) {
+            } else if (line.startsWith(PREFIX) && (line.indexOf('{') < 0 || line.startsWith(PREFIX + "queue_"))) {
                 int blank = line.indexOf(' ');
                 values.put(line.substring(PREFIX.length(), blank), Double.parseDouble(line.substring(blank + 1)));
             }

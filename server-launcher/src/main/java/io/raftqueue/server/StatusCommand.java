@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
             "queue status [HOST:PORT] [--ca=FILE] [--token-file=FILE]",
             "       queue status --watch[=SECONDS] [--server=HOST:PORT,...] [--ca=FILE] [--token-file=FILE]"
         },
-        description = "Show the cluster's members as seen by the node at this HTTP address. With --watch, poll "
-                + "all nodes continuously and list problems first.",
+        description = "Show current problems (on stderr) and the cluster's members, as seen by the node at this HTTP "
+                + "address. With --watch, poll " + "all nodes continuously and list problems first.",
         footer = {
             "",
             "Exit codes: 0 if the node is ready; 1 if it is not (the reason is printed) or does not " + "respond;",
@@ -81,6 +81,9 @@ final class StatusCommand implements Callable<Integer> {
         members.forEach(member -> rows.add(row(member)));
         rows.subList(1, rows.size()).sort(Comparator.comparing(row -> row.get(0)));
         var out = java.util.Objects.requireNonNull(spec).commandLine().getOut();
+        JsonNode troubles = troubles(client, node);
+        // On stderr, so that they come first for a person while stdout stays as scripts know it.
+        troubles.forEach(trouble -> options.output().note("! " + ClusterProblems.describe(trouble)));
         String id = stats.path("id").asText(node.toString());
         out.println("cluster " + orDash(stats.path("cluster").asText("")) + ", leader "
                 + orDash(stats.path("leader").asText("")) + ", term "
@@ -90,12 +93,22 @@ final class StatusCommand implements Callable<Integer> {
             out.println(notServing(id, notReady));
         }
         problems(stats, members).forEach(out::println);
+        for (JsonNode trouble : troubles) {
+            if (trouble.path("kind").asText().equals("leases-refused")) {
+                out.println("leases are refused: there are too many dead letters");
+            }
+        }
         String difference = AccessFiles.difference(client, stats, members);
         if (difference != null) {
             out.println(difference);
         }
         out.flush();
         return notReady == null ? 0 : CommandFailure.RUNTIME;
+    }
+
+    /** Returns the problems that the node reports; none if its release has no overview. */
+    private static JsonNode troubles(NodeClient client, ServerAddress node) throws InterruptedException {
+        return get(client, node, "/overview").json().path("troubles");
     }
 
     static @Nullable String notReady(NodeClient.Response readiness) {

@@ -34,7 +34,7 @@ final class StatusWatch {
     private final ClusterClient client;
     private final Output out;
     private final Duration interval;
-    /** The sent and received totals of each queue at the last poll. */
+    /** The sent, received and failed totals of each queue at the last poll. */
     private Map<String, long[]> previousCounts = new HashMap<>();
 
     private long lastPollNanos;
@@ -84,11 +84,13 @@ final class StatusWatch {
         lastPollNanos = at;
         var counts = new HashMap<String, long[]>();
         var queues = JsonNodeFactory.instance.arrayNode();
+        ClusterView.Node source = view.nodes().get(view.stats().path("id").asText());
         for (JsonNode queue : view.queues()) {
             String name = queue.path("name").asText();
             long[] count = {
                 queue.path("sent").asLong(),
-                queue.path("taken").asLong() + queue.path("acked").asLong()
+                queue.path("taken").asLong() + queue.path("acked").asLong(),
+                source == null ? -1 : source.queueMetric("failed_total", name)
             };
             counts.put(name, count);
             long[] last = previousCounts.get(name);
@@ -100,6 +102,10 @@ final class StatusWatch {
             row.put("oldestAge", queue.path("oldestAge").asText());
             row.put("sentPerSecond", rate(last, count, 0, seconds));
             row.put("receivedPerSecond", rate(last, count, 1, seconds));
+            row.put("blocked", source == null ? 0 : source.queueMetric("blocked", name));
+            row.put(
+                    "failedPerSecond",
+                    source == null || last == null || last[2] < 0 ? 0 : rate(last, count, 2, seconds));
         }
         previousCounts = counts;
         ObjectNode report = JsonNodeFactory.instance.objectNode().put("time", now());
@@ -175,7 +181,8 @@ final class StatusWatch {
         queues.forEach(sorted::add);
         sorted.sort(Comparator.comparingLong(StatusWatch::age).reversed());
         var rows = new ArrayList<List<String>>();
-        rows.add(List.of("QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "IN/S", "OUT/S"));
+        rows.add(List.of(
+                "QUEUE", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", "IN/S", "OUT/S", "BLOCKED", "FAILED/S"));
         for (JsonNode queue : sorted.subList(0, Math.min(MAX_QUEUES, sorted.size()))) {
             rows.add(List.of(
                     queue.path("name").asText(),
@@ -185,7 +192,15 @@ final class StatusWatch {
                     queue.path("dead").asText(),
                     age(queue) == 0 ? "-" : TimeText.rounded(age(queue)),
                     queue.path("sentPerSecond").asText(),
-                    queue.path("receivedPerSecond").asText()));
+                    queue.path("receivedPerSecond").asText(),
+                    queue.path("blocked").asText(),
+                    queue.path("failedPerSecond").asText()));
+        }
+        if (sorted.stream()
+                .allMatch(queue -> queue.path("blocked").asLong()
+                                + queue.path("failedPerSecond").asLong()
+                        == 0)) {
+            rows.replaceAll(row -> row.subList(0, row.size() - 2)); // keeps a healthy cluster's table narrow
         }
         List<String> lines = new ArrayList<>(Output.table(rows));
         if (sorted.size() > MAX_QUEUES) {

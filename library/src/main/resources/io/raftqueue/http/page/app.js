@@ -3,6 +3,7 @@ import {loginForm} from './dialogs.js';
 import {h, reconcile, s, setAttr, setText} from './dom.js';
 import {formatTime, pluralize} from './format.js';
 import {isState, queueView} from './queue.js';
+import {searchUrl} from './search.js';
 import {login} from './server.js';
 import {Poller} from './poller.js';
 
@@ -43,10 +44,10 @@ function route() {
   const [path, query] = location.hash.slice(1).split('?');
   const [, kind, name, state = 'ready'] = path.split('/');
   if (kind === 'queues' && name && view?.name === decodeURIComponent(name) && poller.overview) {
-    view.select(isState(state) ? state : 'ready');
+    view.select(isState(state) ? state : 'ready', new URLSearchParams(query));
     return false;
   } else if (kind === 'queues' && name) {
-    view = queueView(decodeURIComponent(name), isState(state) ? state : 'ready', poller, options.address);
+    view = queueView(decodeURIComponent(name), isState(state) ? state : 'ready', new URLSearchParams(query), poller, options.address);
   } else {
     const params = new URLSearchParams(query);
     options.filter = params.get('filter') ?? '';
@@ -71,7 +72,7 @@ function linkQueueNames(issue) {
   if (at < 0) {
     return [issue.what];
   }
-  const state = issue.kind === 'dead-letters' ? '/dead' : '';
+  const state = {'dead-letters': '/dead', 'leases-refused': '/dead', 'deliveries-fail': '/delayed'}[issue.kind] ?? '';
   const links = issue.queues.flatMap((queue, i) =>
     [i ? ', ' : '', h('a', {href: `#/queues/${encodeURIComponent(queue)}${state}`}, queue)]);
   return [issue.what.slice(0, at), ...links, issue.what.slice(at + names.length)];
@@ -104,7 +105,9 @@ function update() {
     : overview.troubles.filter(issue => !view.name || issue.grave || issue.queues.includes(view.name));
   reconcile(issueList, issues, issue => JSON.stringify(issue), issue => h('li', {class: issue.grave ? 'critical' : null},
     h('strong', {}, linkQueueNames(issue)), ' ',
-    h('span', {}, issue.cure, (issue.links ?? []).flatMap((member, i) => [i ? ', ' : '', h('a', {href: webUiUrl(member)}, member.id)]))),
+    h('span', {}, issue.cure,
+      issue.messageId && [' ', h('a', {href: searchUrl(issue.queues[0], 'id', issue.messageId)}, `Open message ${issue.messageId}`)],
+      (issue.links ?? []).flatMap((member, i) => [i ? ', ' : '', h('a', {href: webUiUrl(member)}, member.id)]))),
   () => {});
   issueList.hidden = issues.length === 0;
   healthy.hidden = issues.length > 0 || !overview?.members || overview.troubles.length > 0;

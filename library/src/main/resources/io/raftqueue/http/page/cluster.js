@@ -88,7 +88,15 @@ function updateMember(row, member, overview, admin) {
   setText(role, member.role);
   setAttr(role, 'class', `role ${member.role.toLowerCase()}`);
   const [, , lag, contact, disk, , actions] = row.cells;
-  setText(lag, member.lag == null || member.role === 'Leader' ? '–' : count(member.lag));
+  // A follower knows its own lag, but only the leader knows that of the others.
+  const behind = member.lag ?? (member.self && overview.leader ? overview.figures.lag_entries : null);
+  const leader = overview.members.find(other => other.id === overview.leader && !other.self);
+  const leaderPage = behind == null && member.role !== 'Leader' && leader && webUiUrl(leader);
+  if (!leaderPage) {
+    setText(lag, behind == null || member.role === 'Leader' ? '–' : count(behind));
+  } else if (lag.firstElementChild?.getAttribute('href') !== leaderPage) {
+    lag.replaceChildren(h('a', {href: leaderPage, title: `Only the leader, ${leader.id}, knows this lag`}, 'leader'));
+  }
   setText(contact, member.self ? '–' : member.lastContact ? `${duration(parseMillis(member.lastContact))} ago` : 'never');
   const free = overview.figures.disk_free_bytes;
   setText(disk, overview.disksNearlyFull.includes(member.id) ? 'nearly full'

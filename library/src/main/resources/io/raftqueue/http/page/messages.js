@@ -1,18 +1,21 @@
-import {h} from './dom.js';
+import {h, setText} from './dom.js';
 import {dialog, toast} from './dialogs.js';
-import {bytes, duration, formatTime} from './format.js';
+import {bytes, duration, formatTime, pluralize} from './format.js';
 import {prettyPrint} from './json.js';
 import {queuePath, request} from './server.js';
 
 const PREVIEW_LENGTH = 240;
 const MAX_TEXT_LENGTH = 200_000;
 const MAX_HEX_BYTES = 4_096;
+const IDS_PER_REQUEST = 200;
+const CHARSET = /charset="?([\w-]+)"?/i;
 
 /** Returns the payload's kind, its full display text, a one-line preview, and its original bytes. */
 function content(message) {
   if (message.payload == null) {
     const sent = Uint8Array.from(atob(message.payloadBase64), c => c.charCodeAt(0));
-    return {kind: 'bytes', text: hex(sent), line: [...sent.slice(0, 32)].map(hexByte).join(' '), sent};
+    const text = decodeText(message.contentType, sent);
+    return text != null ? {kind: 'text', text, line: text, sent} : {kind: 'bytes', text: hex(sent), line: [...sent.slice(0, 32)].map(hexByte).join(' '), sent};
   }
   const isText = message.contentType.toLowerCase().startsWith('text/');
   const raw = isText ? JSON.parse(message.payload) : message.payload;
@@ -22,6 +25,17 @@ function content(message) {
     line: raw,
     sent: new TextEncoder().encode(raw),
   };
+}
+
+/** Returns the text of a payload that the node does not embed, such as XML, or null if it is binary. */
+function decodeText(contentType, data) {
+  try {
+    const charset = CHARSET.exec(contentType)?.[1] ?? 'utf-8';
+    const text = new TextDecoder(charset, {fatal: true}).decode(data);
+    return /^text\/|xml|yaml|json|urlencoded/i.test(contentType) && !/[\0-\x08\x0e-\x1f]/.test(text) ? text : null;
+  } catch {
+    return null;
+  }
 }
 
 /** Many clients send JSON with a text content type. */
@@ -46,29 +60,69 @@ function hex(data) {
   return lines.join('\n');
 }
 
-/** A list of expandable messages. */
-export function messageList(queue, state, roles, onChange) {
-  const element = h('div', {class: 'messages'});
+/** Returns the short remark in a message's row, or a falsy value. */
+function remark(message) {
+  const holder = message.state === 'leased' && (message.holder ? `held by ${message.holder}` : message.member && `leased via ${message.member}`);
+  return holder || message.error?.trim().split('\n')[0] || (message.blockedBy && `waits for message ${message.blockedBy}`);
+}
+
+/** A list of expandable messages. `selectable` is for dead letters. */
+export function messageList(queue, roles, onChange, {selectable = false, showState = false, expanded = false}) {
+  const admin = roles.includes('admin');
+  const rows = h('div', {class: 'messages'});
+  const selected = new Set();
+  const selectedCount = h('span', {});
+  const selection = h('div', {class: 'above selection', hidden: true}, selectedCount, h('span', {class: 'gap'}),
+    h('button', {type: 'button', onclick: () => changeSelected('requeue').catch(error => toast(error.message, true))}, 'Requeue selected'),
+    h('button', {type: 'button', onclick: () => dialog({
+      title: `Delete ${pluralize(selected.size, 'dead letter')} of ${queue}?`,
+      content: [h('p', {}, 'This cannot be undone.')],
+      action: `Delete ${pluralize(selected.size, 'dead letter')}`,
+      danger: true,
+      onSubmit: () => changeSelected('delete'),
+    })}, 'Delete selected…'));
+  const element = h('div', {}, rows, selection);
   let last = null;
+
+  function checkbox(message) {
+    return h('input', {type: 'checkbox', 'aria-label': `Select message ${message.id}`, onchange: event => {
+      selected[event.target.checked ? 'add' : 'delete'](message.id);
+      selection.hidden = selected.size === 0;
+      setText(selectedCount, `${pluralize(selected.size, 'dead letter')} selected`);
+    }});
+  }
+
+  async function changeSelected(action) {
+    const ids = [...selected];
+    let changed = 0;
+    while (ids.length) {
+      const result = JSON.parse(await request('POST', `${queuePath(queue)}/dead-letters:${action}?ids=${ids.splice(0, IDS_PER_REQUEST)}`));
+      changed += result.requeued ?? result.deleted;
+    }
+    toast(`${action === 'delete' ? 'Deleted' : 'Requeued'} ${pluralize(changed, 'dead letter')}.`);
+    onChange();
+  }
 
   function row(message) {
     const body = content(message);
-    const note = message.error ?? (message.member && state === 'leased' ? `leased via ${message.member}` : null);
-    const details = h('details', {ontoggle: () => {
+    const note = remark(message);
+    const details = h('details', {open: expanded, ontoggle: () => {
       if (details.open && details.children.length === 1) {
         details.append(detailView(message, body));
       }
     }},
     h('summary', {},
       h('span', {class: 'id'}, message.id),
+      showState && h('span', {class: 'tag'}, message.state),
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
-      note && h('span', {class: message.error ? 'error' : 'muted'}, note)));
-    return details;
+      note && h('span', {class: message.error && message.state !== 'leased' ? 'error' : 'remark'}, note)));
+    return h('div', {class: 'row'}, selectable && admin && checkbox(message), details);
   }
 
   function detailView(message, body) {
+    const {state} = message;
     const properties = [
       ['Sent', new Date(message.sentAt).toLocaleString()],
       ['Type', message.contentType],
@@ -76,7 +130,10 @@ export function messageList(queue, state, roles, onChange) {
       ['Key', message.key],
       ['Group', message.group],
       ['Deliveries', message.deliveryCount],
+      ['Waits for message', message.blockedBy],
       ['Reason', message.reason],
+      ['Died', message.diedAt && new Date(message.diedAt).toLocaleString()],
+      ['Held by', message.holder],
       [state === 'leased' ? 'Worker’s node' : 'Last worker’s node', message.member],
       ['Leased until', message.leasedUntil && formatTime(message.leasedUntil)],
       ['Delayed until', message.delayedUntil && new Date(message.delayedUntil).toLocaleString()],
@@ -91,8 +148,58 @@ export function messageList(queue, state, roles, onChange) {
         .map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, String(value))))),
       h('div', {class: 'buttons'},
         h('button', {type: 'button', onclick: () => save(message, body)}, 'Save'),
-        state === 'dead' && roles.includes('admin') && h('button', {type: 'button', onclick: () => requeue(message)}, 'Requeue'),
-        state !== 'leased' && roles.includes('admin') && h('button', {type: 'button', onclick: () => remove(message)}, 'Delete…')));
+        admin && state === 'dead' && h('button', {type: 'button', onclick: () => requeue(message)}, 'Requeue'),
+        admin && state === 'dead' && body.kind !== 'bytes' && h('button', {type: 'button', onclick: () => edit(message)}, 'Edit and requeue…'),
+        admin && state === 'delayed' && h('button', {type: 'button', onclick: () => release(message).catch(error => toast(error.message, true))}, 'Make ready'),
+        admin && state === 'leased' && h('button', {type: 'button', onclick: () => endLease(message)}, 'End lease…'),
+        admin && state !== 'leased' && h('button', {type: 'button', onclick: () => remove(message)}, 'Delete…')));
+  }
+
+  async function release(message) {
+    await request('POST', `${queuePath(queue)}/messages/${message.id}/release`);
+    toast(`Message ${message.id} is ready.`);
+    onChange();
+  }
+
+  function endLease(message) {
+    dialog({
+      title: `End the lease of message ${message.id}?`,
+      content: [h('p', {}, `It becomes ready at once. This does not stop ${message.holder ?? 'its worker'}, so it may be processed twice.`)],
+      action: 'End lease',
+      danger: true,
+      onSubmit: () => release(message),
+    });
+  }
+
+  async function edit(message) {
+    let original;
+    try {
+      // The listing shows JSON compacted, and an edit must start from the stored text.
+      const {payloadBase64} = JSON.parse(await request('GET', `${queuePath(queue)}/messages/${message.id}?payload=exact`));
+      const charset = CHARSET.exec(message.contentType)?.[1] ?? 'utf-8';
+      original = new TextDecoder(charset).decode(Uint8Array.from(atob(payloadBase64), c => c.charCodeAt(0)));
+    } catch (error) {
+      toast(error.message, true);
+      return;
+    }
+    const text = h('textarea', {rows: 14, spellcheck: 'false', autofocus: true, required: true}, original);
+    dialog({
+      title: `Edit and requeue message ${message.id}`,
+      content: [h('label', {class: 'field'}, h('span', {}, 'Message'), text,
+        h('small', {}, 'Replaces the body, in UTF-8. The id, key, group and headers stay.'))],
+      action: 'Save and requeue',
+      onSubmit: async () => {
+        if (/^[^;]*[/+]json\s*(;|$)/i.test(message.contentType)) {
+          JSON.parse(text.value); // shows a syntax error now, rather than as the next failure
+        }
+        // A textarea turns CRLF into LF.
+        const edited = original.includes('\r\n') ? text.value.replaceAll('\n', '\r\n') : text.value;
+        await request('POST', `${queuePath(queue)}/dead/${message.id}/requeue`,
+          {body: new Blob([edited]), headers: {'Content-Type': message.contentType.replace(CHARSET, 'charset=utf-8')}});
+        toast(`Message ${message.id} was changed, and is ready again.`);
+        onChange();
+      },
+    });
   }
 
   function save(message, body) {
@@ -131,9 +238,10 @@ export function messageList(queue, state, roles, onChange) {
   return {
     element,
     add(messages) {
-      element.append(...messages.map(row));
+      rows.append(...messages.map(row));
       last = messages.at(-1)?.id ?? last;
     },
     last: () => last,
+    size: () => rows.children.length,
   };
 }

@@ -103,6 +103,7 @@ export class Poller {
       const seconds = before && Math.max(0.5, (now.at - before.now.at) / 1000);
       queue.in = previous ? Math.max(0, queue.sent - previous.sent) / seconds : 0;
       queue.out = previous ? Math.max(0, queue.done - previous.done) / seconds : 0;
+      queue.failing = previous ? Math.max(0, queue.failed - previous.failed) / seconds : 0;
     }
     if (before) {
       const point = ratesBetween(before.now, now);

@@ -1,9 +1,11 @@
 import {h, setAttr, setText} from './dom.js';
 import {chart} from './chart.js';
 import {dialog, openSendDialog, toast} from './dialogs.js';
+import {errorTable} from './errors.js';
 import {bytes, count, duration, parseMillis, pluralize, rate} from './format.js';
 import {messages} from './json.js';
 import {messageList} from './messages.js';
+import {searchUrl, searchView} from './search.js';
 import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
@@ -16,11 +18,13 @@ const STATES = {
   delayed: 'Delayed: sent with a delay, or waiting for a retry.',
   dead: 'Dead letters: messages that failed too often, were rejected, or expired.',
 };
+const SEARCH = 'search';
 const SETTINGS = 'settings';
 
 /** The view of one queue: stats, messages by state, and settings. `back` is the URL of the list it was opened from. */
-export function queueView(name, initialState, poller, back) {
+export function queueView(name, initialState, initialParams, poller, back) {
   let state = initialState;
+  let params = initialParams;
   const charts = [
     chart('Messages/s', [
       {name: 'sent', className: 'first', value: point => point.sent},
@@ -31,13 +35,13 @@ export function queueView(name, initialState, poller, back) {
   let points = [];
   const tag = h('span', {class: 'tag'});
   const facts = h('p', {class: 'facts'});
-  const tabs = [...Object.keys(STATES), SETTINGS].map(tabState => {
+  const tabs = [...Object.keys(STATES), SEARCH, SETTINGS].map(tabState => {
     const number = h('b', {});
     return {
       tabState,
       number,
       link: h('a', {href: `#${hash(name, tabState)}`},
-        tabState[0].toUpperCase() + tabState.slice(1), ' ', tabState === SETTINGS ? null : number),
+        tabState[0].toUpperCase() + tabState.slice(1), ' ', tabState in STATES ? number : null),
     };
   });
   const body = h('div', {class: 'body'});
@@ -144,14 +148,14 @@ export function queueView(name, initialState, poller, back) {
     refresh();
   }
 
-  async function load(from) {
-    const response = await request('GET', `${queuePath(name)}/messages?state=${state}&limit=${PAGE_SIZE}${from ? `&from=${from}` : ''}`);
+  async function load(listed, from, limit = PAGE_SIZE) {
+    const response = await request('GET', `${queuePath(name)}/messages?state=${listed}&limit=${limit}${from ? `&from=${from}` : ''}`);
     return messages(response);
   }
 
-  /** Renders the result, unless the user has switched tabs in the meantime. */
+  /** Renders the result, unless the user has switched tabs or searches in the meantime. */
   async function show(build) {
-    const requestedState = state;
+    const requested = params;
     loading = true;
     let parts;
     let found = -1;
@@ -161,7 +165,7 @@ export function queueView(name, initialState, poller, back) {
       parts = [h('p', {class: 'error-text', role: 'alert'}, error.message)];
     }
     loading = false;
-    if (requestedState === state) {
+    if (requested === params) {
       body.replaceChildren(...parts);
       renderedCount = found;
     } else {
@@ -170,25 +174,48 @@ export function queueView(name, initialState, poller, back) {
   }
 
   async function messagesInState() {
-    const number = queue()?.[state] ?? 0;
-    const list = messageList(name, state, roles, refresh);
-    const firstPage = number > 0 ? await load() : [];
-    list.add(firstPage);
-    const more = h('button', {type: 'button', hidden: firstPage.length < PAGE_SIZE, onclick: async () => {
-      try {
-        const next = await load(BigInt(list.last()) + 1n);
-        list.add(next);
-        more.hidden = next.length < PAGE_SIZE;
-      } catch (error) {
-        toast(error.message, true);
-      }
-    }}, 'Show more');
+    const listed = state;
+    const number = queue()?.[listed] ?? 0;
+    const list = messageList(name, roles, refresh, {selectable: listed === 'dead'});
+    const shown = h('span', {class: 'muted'});
+    const more = h('div', {class: 'above', hidden: true}, shown,
+      h('button', {type: 'button', onclick: () => addPage(BigInt(list.last()) + 1n).catch(error => toast(error.message, true))}, 'Show more'));
+
+    async function addPage(from) {
+      const page = await load(listed, from);
+      list.add(page);
+      // A page of large messages is short, so only another request tells whether the list goes on.
+      more.hidden = page.length === 0 || (await load(listed, BigInt(list.last()) + 1n, 1)).length === 0;
+      setText(shown, `Showing the first ${count(list.size())} of ${count(Math.max(list.size() + 1, queue()?.[listed] ?? 0))}.`);
+    }
+
+    if (number > 0) {
+      await addPage();
+    }
+    const summary = number === 0 ? [] : listed === 'leased' ? [await consumers()]
+      : listed === 'ready' ? [] : [errorTable(name, listed, roles, refresh)];
     return [[
-      h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[state]), h('span', {class: 'gap'}),
+      h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[listed]), h('span', {class: 'gap'}),
         h('button', {type: 'button', onclick: refresh}, 'Refresh'), ...bulkActions()),
-      firstPage.length ? list.element : h('p', {class: 'none'}, `No ${state} messages.`),
+      ...summary,
+      list.size() ? list.element : h('p', {class: 'none'}, `No ${listed} messages.`),
       more,
     ], number];
+  }
+
+  async function consumers() {
+    const all = JSON.parse(await request('GET', `${queuePath(name)}/consumers`)).consumers;
+    return h('table', {class: 'consumers'}, h('caption', {class: 'visually-hidden'}, 'Consumers'),
+      h('thead', {}, h('tr', {}, ['Consumer', 'Node', 'Leased', 'Oldest message'].map((label, i) =>
+        h('th', {scope: 'col', class: i > 1 && 'number'}, label)))),
+      h('tbody', {}, all.map(consumer => h('tr', {},
+        h('th', {scope: 'row'}, consumer.name ?? '(unnamed)'), h('td', {}, consumer.member ?? '–'),
+        h('td', {class: 'number'}, count(consumer.leased)),
+        h('td', {class: 'number'}, h('a', {href: searchUrl(name, 'id', consumer.firstId)}, consumer.firstId))))));
+  }
+
+  async function search() {
+    return [await searchView(name, params, roles, refresh), 0];
   }
 
   async function settings() {
@@ -220,14 +247,16 @@ export function queueView(name, initialState, poller, back) {
     setText(pause, stats.paused ? 'Resume' : 'Pause');
     setText(facts, `${bytes(stats.bytes)} waiting`
       + `${stats.ready ? ` · oldest ${duration(parseMillis(stats.oldestAge))}` : ''}`
+      + `${stats.blocked ? ` · ${count(stats.blocked)} blocked by their group` : ''}`
+      + `${stats.failing ? ` · ${rate(stats.failing)} failed/s` : ''}`
       + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
     for (const tab of tabs) {
       setAttr(tab.link, 'aria-current', tab.tabState === state ? 'page' : null);
-      setText(tab.number, tab.tabState === SETTINGS ? '' : count(stats[tab.tabState]));
+      setText(tab.number, tab.tabState in STATES ? count(stats[tab.tabState]) : '');
     }
     // Do not reload a list that the user may be reading, unless it changes between empty and non-empty.
-    if (!loading && (renderedCount == null || (state !== SETTINGS && (renderedCount === 0) !== (stats[state] === 0)))) {
-      show(state === SETTINGS ? settings : messagesInState);
+    if (!loading && (renderedCount == null || (state in STATES && (renderedCount === 0) !== (stats[state] === 0)))) {
+      show({[SETTINGS]: settings, [SEARCH]: search}[state] ?? messagesInState);
     }
   }
 
@@ -236,8 +265,9 @@ export function queueView(name, initialState, poller, back) {
     name,
     title: `${name} · RaftQueue`,
     update,
-    select(next) {
+    select(next, nextParams) {
       state = next;
+      params = nextParams;
       renderedCount = null;
       update();
     },
@@ -246,4 +276,4 @@ export function queueView(name, initialState, poller, back) {
 
 const hash = (name, state) => `/queues/${encodeURIComponent(name)}${state === 'ready' ? '' : `/${state}`}`;
 
-export const isState = value => value in STATES || value === SETTINGS;
+export const isState = value => value in STATES || value === SEARCH || value === SETTINGS;

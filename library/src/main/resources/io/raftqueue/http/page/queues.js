@@ -10,12 +10,14 @@ const zeroAware = text => number => number === 0 ? '0' : text(number);
 const COLUMNS = [
   {name: 'name', label: 'Queue', value: queue => queue.name},
   numberColumn('ready', 'Ready', queue => queue.ready, count),
+  numberColumn('blocked', 'Blocked', queue => queue.blocked, count, 'wide'),
   numberColumn('leased', 'Leased', queue => queue.leased, count, 'wide'),
   numberColumn('delayed', 'Delayed', queue => queue.delayed, count, 'wide'),
   numberColumn('dead', 'Dead', queue => queue.dead, count, 'dead'),
   numberColumn('oldest', 'Oldest', queue => queue.ready ? parseMillis(queue.oldestAge) : 0, zeroAware(duration)),
   numberColumn('in', 'Sent/s', queue => queue.in, rate, 'wide'),
   numberColumn('out', 'Done/s', queue => queue.out, rate, 'wide'),
+  numberColumn('failing', 'Failed/s', queue => queue.failing, rate, 'wide failing'),
 ];
 
 export function queueTable(options) {

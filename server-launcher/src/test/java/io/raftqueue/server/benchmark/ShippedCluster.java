@@ -29,6 +29,10 @@ final class ShippedCluster implements AutoCloseable {
     private final NodeClient client = new NodeClient(NodeProcess.TIMEOUT);
 
     ShippedCluster(Path directory) throws IOException {
+        this(directory, Map.of());
+    }
+
+    ShippedCluster(Path directory, Map<String, String> environment) throws IOException {
         programs = new ProcessGroup(directory);
         String members = IntStream.range(0, 3)
                 .mapToObj(i -> "node" + i + "=localhost:" + FreePorts.one())
@@ -36,7 +40,7 @@ final class ShippedCluster implements AutoCloseable {
         for (int i = 0; i < 3; i++) {
             http.add(new HostPort("localhost", FreePorts.one()));
             programs.start(
-                    "node" + i, Map.of(), SCRIPT, "-id=node" + i, "-members=" + members, "-haddr=" + http.get(i));
+                    "node" + i, environment, SCRIPT, "-id=node" + i, "-members=" + members, "-haddr=" + http.get(i));
         }
     }
 

@@ -1,12 +1,14 @@
 package io.raftqueue.server.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,5 +102,62 @@ class OnCallCommandsTest {
         assertThat(queue("dead orders --json --requeue=5").lines()).containsExactly("{\"requeued\":1}");
         assertThat(orders.size()).isEqualTo(3);
         assertThat(queue("errors orders").code()).isEqualTo(3);
+    }
+
+    private String firstProblem() {
+        return queue("status").err().lines().findFirst().orElse("");
+    }
+
+    private String awaitProblem(String start) {
+        return await().atMost(TIMEOUT).until(this::firstProblem, line -> line.startsWith("! " + start));
+    }
+
+    /** Runs the commands that the line advises. */
+    private void follow(String line, String command) {
+        var advice = Pattern.compile("\"queue (" + command + " [^\"]*)\"").matcher(line);
+        assertThat(advice.find()).as(line).isTrue();
+        CommandRun run = queue(advice.group(1) + (command.equals("remove") ? " --yes" : ""));
+        assertThat(run.code()).as(run.toString()).isZero();
+    }
+
+    private void failForAnHour(String error) {
+        String receipt = orders.leaseAsync(TIMEOUT).join().receipt();
+        orders.settleAsync(List.of(receipt), Settlement.nack(Duration.ofHours(1), error))
+                .join();
+    }
+
+    @Test
+    void statusNamesTheBlockerOfAGroupAndItsAdviceWorks() {
+        orders.send("first", SendOptions.none().group("anna"));
+        orders.send("second", SendOptions.none().group("anna"));
+        failForAnHour("no address\u001b[2J");
+
+        String problem = awaitProblem("In orders: group anna waits for message 1: no address\\u001b[2J. ");
+        assertThat(queue("status").out()).startsWith("cluster ");
+        follow(problem, "release");
+        failForAnHour("still no address");
+        follow(problem, "remove");
+
+        assertThat(orders.leaseAsync(TIMEOUT).join().payload()).isEqualTo("second");
+        await().atMost(TIMEOUT).until(() -> firstProblem().isEmpty());
+    }
+
+    @Test
+    void statusNamesTheErrorWhenEveryDeliveryFails() {
+        for (String error : List.of("rare", "database 1 is down", "database 2 is down")) {
+            orders.send("order");
+            failForAnHour(error);
+        }
+
+        follow(awaitProblem("All deliveries of orders fail: database 1 is down. "), "set");
+
+        assertThat(node.queueStats("orders").settings().paused()).isTrue();
+    }
+
+    @Test
+    void statusLeadsFromDeadLettersToTheirErrors() {
+        deadLetter("boom");
+        follow(awaitProblem("1 dead letter in orders. "), "errors");
+        assertThat(queue("errors orders --json").out()).contains("\"lastDiedAt\"");
     }
 }

@@ -56,7 +56,7 @@ public final class ErrorGroups {
             groups.computeIfAbsent(
                             pattern.id(),
                             id -> new Group(pattern, error, message.message().id()))
-                    .add(null);
+                    .add(message.diedAt());
         }
         return groups.size() < MAX_GROUPS;
     }

@@ -10,9 +10,11 @@ import java.util.List;
  * @param description the problem, in one sentence
  * @param remedy what to do about it
  * @param queues the first few affected queues; empty if the issue concerns nodes
+ * @param messageId the message of the first queue that causes it, or 0
  */
-record HealthIssue(String kind, boolean critical, String description, String remedy, List<String> queues) {
+record HealthIssue(
+        String kind, boolean critical, String description, String remedy, List<String> queues, long messageId) {
     static HealthIssue ofNode(String kind, boolean critical, String description, String remedy) {
-        return new HealthIssue(kind, critical, description, remedy, List.of());
+        return new HealthIssue(kind, critical, description, remedy, List.of(), 0);
     }
 }

@@ -12,13 +12,14 @@ import io.raftqueue.internal.http.json.MemberJson;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
-public record Overview(RaftNode node, StatsHistory history) {
+public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics diagnostics) {
     public Response respond(Uri uri, Principal principal) {
         uri.allowOnly(new TreeSet<>(List.of("queue", "recent")));
         String selectedQueue = uri.parameter("queue");
@@ -47,7 +48,9 @@ public record Overview(RaftNode node, StatsHistory history) {
             issues.addAll(NodeHealth.of(status));
         }
         // Without a leader nothing can be consumed, so do not report that for every queue.
-        issues.addAll(QueueHealth.of(queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime));
+        issues.addAll(QueueHealth.of(
+                queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime, diagnostics::of));
+        issues.sort(Comparator.comparing(issue -> !issue.critical()));
         json.append(",\"troubles\":").append(list(issues.stream().map(Overview::json)));
         json.append(",\"queues\":")
                 .append(list(queues.stream()
@@ -95,7 +98,8 @@ public record Overview(RaftNode node, StatsHistory history) {
     private static String json(HealthIssue issue) {
         return "{\"kind\":" + Json.quote(issue.kind()) + ",\"grave\":" + issue.critical() + ",\"what\":"
                 + Json.quote(issue.description()) + ",\"cure\":" + Json.quote(issue.remedy()) + ",\"queues\":"
-                + list(issue.queues().stream().map(Json::quote)) + "}";
+                + list(issue.queues().stream().map(Json::quote))
+                + (issue.messageId() == 0 ? "" : ",\"messageId\":\"" + issue.messageId() + "\"") + "}";
     }
 
     /**
@@ -106,6 +110,7 @@ public record Overview(RaftNode node, StatsHistory history) {
                 + queue.leased() + ",\"delayed\":" + queue.delayed() + ",\"dead\":" + queue.dead() + ",\"bytes\":"
                 + queue.bytes() + ",\"oldestAge\":\"" + queue.oldestAgeMillis() + "ms\",\"sent\":" + queue.sent()
                 + ",\"done\":" + (queue.acked() + queue.taken()) + ",\"full\":" + QueueHealth.isFull(queue)
-                + ",\"paused\":" + queue.settings().paused() + (may.equals(everywhere) ? "" : ",\"may\":" + may) + "}";
+                + ",\"blocked\":" + queue.blocked() + ",\"failed\":" + queue.failed() + ",\"paused\":"
+                + queue.settings().paused() + (may.equals(everywhere) ? "" : ",\"may\":" + may) + "}";
     }
 }

@@ -14,6 +14,7 @@ final class QueueHealth {
     /** The maximum number of queues named in an issue; those with the most messages come first. */
     private static final int MAX_NAMED = 3;
 
+    private static final int MAX_DIAGNOSED = 5;
     private static final Duration IDLE_THRESHOLD = Duration.ofMinutes(1);
 
     private QueueHealth() {}
@@ -23,8 +24,22 @@ final class QueueHealth {
      *
      * @param idleTime returns how long a queue has not delivered a message
      */
-    static List<HealthIssue> of(List<QueueStats> queues, Function<QueueStats, Duration> idleTime) {
+    static List<HealthIssue> of(
+            List<QueueStats> queues,
+            Function<QueueStats, Duration> idleTime,
+            Function<QueueStats, Diagnosis> diagnosis) {
         var found = new ArrayList<HealthIssue>();
+        var stopped = AffectedQueues.of(
+                queues.stream().filter(QueueStats::leasesRefused).toList(), QueueStats::dead);
+        if (stopped.any()) {
+            found.add(stopped.issue(
+                    "leases-refused",
+                    true,
+                    "Leases are refused on " + stopped.names() + ": " + stopped.count("dead letter")
+                            + " take too much heap, so workers get nothing",
+                    "Requeue or delete dead letters. " + seeErrors(stopped)));
+        }
+        found.addAll(diagnosed(queues, diagnosis));
         var full = AffectedQueues.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
         if (full.any()) {
             found.add(full.issue(
@@ -52,7 +67,7 @@ final class QueueHealth {
                     "dead-letters",
                     false,
                     dead.count("dead letter") + " in " + dead.names(),
-                    "Check why they failed, then requeue or delete them."));
+                    "Check why they failed, then requeue or delete them. " + seeErrors(dead)));
         }
         var paused = AffectedQueues.of(
                 queues.stream().filter(queue -> queue.settings().paused()).toList(), QueueStats::depth);
@@ -66,6 +81,65 @@ final class QueueHealth {
         return found;
     }
 
+    private static String seeErrors(AffectedQueues queues) {
+        return "The queue's Dead tab and \"queue errors " + queues.first().get(0)
+                + "\" group them by error, and act on each group.";
+    }
+
+    /** Each of these issues quotes an error, so it is about one queue. The longest queues come first. */
+    private static List<HealthIssue> diagnosed(List<QueueStats> queues, Function<QueueStats, Diagnosis> diagnoses) {
+        var found = new ArrayList<HealthIssue>();
+        for (QueueStats queue : queues.stream()
+                .sorted(Comparator.comparingLong(each -> -each.depth() - each.delayed()))
+                .toList()) {
+            Diagnosis diagnosis = diagnoses.apply(queue);
+            if (diagnosis.failures() != null) {
+                found.add(failing(queue, diagnosis.failures()));
+            }
+            if (diagnosis.blocker() != null && queue.blocked() > 0) {
+                found.add(blocked(queue, diagnosis.blocker()));
+            }
+        }
+        if (found.size() <= MAX_DIAGNOSED) {
+            return found;
+        }
+        var first = new ArrayList<>(found.subList(0, MAX_DIAGNOSED));
+        first.add(HealthIssue.ofNode(
+                "more-queues",
+                false,
+                "Further failing or blocked queues are not listed here",
+                "Sort the queues by failures or blocked messages, and open one."));
+        return first;
+    }
+
+    private static HealthIssue failing(QueueStats queue, Diagnosis.Failures failures) {
+        return new HealthIssue(
+                "deliveries-fail",
+                true,
+                (failures.all() ? "All" : "Most") + " deliveries of " + queue.name() + " fail: "
+                        + (failures.error() == null
+                                ? "leases expire, or the consumers nack or reject them"
+                                : failures.error()),
+                "Fix the consumers or what they depend on; failed messages are retried. Until then, pause the queue (\"queue set "
+                        + queue.name() + " paused=true\"), so that they do not become dead letters.",
+                List.of(queue.name()),
+                0);
+    }
+
+    private static HealthIssue blocked(QueueStats queue, Diagnosis.Blocker blocker) {
+        String arguments = queue.name() + " " + blocker.id();
+        return new HealthIssue(
+                "group-blocked",
+                false,
+                "In " + queue.name() + ": group " + blocker.group() + " waits for message " + blocker.id() + ": "
+                        + blocker.cause(),
+                "Fix the cause and " + (blocker.leased() ? "end its lease" : "make it ready") + " (\"queue release "
+                        + arguments + "\"), or delete it" + (blocker.leased() ? " once it is not leased" : "")
+                        + " (\"queue remove " + arguments + "\").",
+                List.of(queue.name()),
+                blocker.id());
+    }
+
     /** Whether a limit causes sends to be rejected. */
     static boolean isFull(QueueStats queue) {
         long maxMessages = queue.settings().maxMessages();
@@ -77,6 +151,7 @@ final class QueueHealth {
     private static boolean isUnconsumed(QueueStats queue, Duration idleTime) {
         return queue.depth() > queue.blocked()
                 && queue.leased() == 0
+                && !queue.leasesRefused()
                 && !queue.settings().paused()
                 && queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
                 && idleTime.compareTo(IDLE_THRESHOLD) > 0;
@@ -116,7 +191,7 @@ final class QueueHealth {
         }
 
         HealthIssue issue(String kind, boolean critical, String text, String remedy) {
-            return new HealthIssue(kind, critical, text, remedy, first);
+            return new HealthIssue(kind, critical, text, remedy, first, 0);
         }
     }
 }

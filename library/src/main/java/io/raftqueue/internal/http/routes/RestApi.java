@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.monitoring.Overview;
+import io.raftqueue.internal.http.monitoring.QueueDiagnostics;
 import io.raftqueue.internal.http.monitoring.StatsHistory;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.remote.server.ClientService;
@@ -22,7 +23,9 @@ public record RestApi(RaftNode node) implements Protocol {
             clients.verifyPutBacks();
         }
         var recent = new StatsHistory(node, System::nanoTime);
-        new WebUiRoutes(new Overview(node, recent)).addTo(routes);
+        var diagnostics = new QueueDiagnostics(node, System::nanoTime);
+        new WebUiRoutes(new Overview(node, recent, diagnostics)).addTo(routes);
         server.scheduler().every(StatsHistory.INTERVAL_SECONDS, recent::recordSample);
+        server.scheduler().every(QueueDiagnostics.INTERVAL_SECONDS, diagnostics::examine);
     }
 }

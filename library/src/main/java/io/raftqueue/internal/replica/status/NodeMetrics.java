@@ -106,6 +106,7 @@ final class NodeMetrics {
                 values,
                 NodeFigure.VOTERS_REACHABLE,
                 voters.stream().filter(MemberStatus::reachable).count());
+        put(values, NodeFigure.LAG_ENTRIES, Math.max(0, f.knownCommitIndex() - f.appliedIndex()));
         put(values, NodeFigure.TRANSFERS, f.transfers());
         put(values, NodeFigure.TRANSFER_BYTES, f.transferBytes());
         put(values, NodeFigure.LOG_BYTES, storage.logBytes());

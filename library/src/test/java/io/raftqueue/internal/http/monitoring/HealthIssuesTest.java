@@ -46,7 +46,7 @@ class HealthIssuesTest {
     }
 
     private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
-        return QueueHealth.of(List.of(queues), queue -> idleTime).stream()
+        return QueueHealth.of(List.of(queues), queue -> idleTime, queue -> Diagnosis.HEALTHY).stream()
                 .map(HealthIssue::description)
                 .toList();
     }

@@ -128,7 +128,7 @@ public final class ErrorsCommand extends SingleQueueCommand {
                     ReceivedMessage.since(group.path("firstDiedAt").asText("")),
                     ReceivedMessage.since(group.path("lastDiedAt").asText("")),
                     group.path("exampleId").asText(),
-                    ReceivedMessage.escapeControls(group.path("pattern").asText())));
+                    Output.escapeControls(group.path("pattern").asText())));
         }
         out.table(List.of("ERROR", "COUNT", "FIRST DIED", "LAST DIED", "EXAMPLE", "TEXT"), rows);
         if (!out.isJson() && state == null) {

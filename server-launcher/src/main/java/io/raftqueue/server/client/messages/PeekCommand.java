@@ -261,7 +261,7 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
                                         message.ago("sentAt"),
                                         deliveries,
                                         message.text("reason"),
-                                        Output.orDash(ReceivedMessage.escapeControls(message.text("error"))),
+                                        Output.orDash(Output.escapeControls(message.text("error"))),
                                         message.displayText(false))
                                 : List.of(
                                         message.id(),

@@ -127,22 +127,8 @@ record ReceivedMessage(JsonNode fields, @Nullable String payload, String json) {
                 ? "(" + bytes().length + " bytes of " + contentType() + ")"
                         + (inFull ? " " + text("payloadBase64") : "")
                 : isJson() ? payload : unquoted();
-        return escapeControls(
+        return Output.escapeControls(
                 inFull || text.length() <= MAX_DISPLAY_LENGTH ? text : text.substring(0, MAX_DISPLAY_LENGTH - 1) + "…");
-    }
-
-    static String escapeControls(String text) {
-        var escaped = new StringBuilder();
-        text.codePoints().forEach(c -> {
-            if (c == '\n') {
-                escaped.append("\\n");
-            } else if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
-                escaped.append(String.format("\\u%04x", c));
-            } else {
-                escaped.appendCodePoint(c);
-            }
-        });
-        return escaped.toString();
     }
 
     /** Returns the time elapsed since a timestamp field, such as {@code 5m}. */

@@ -95,7 +95,7 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
                         ? field.getValue().asText()
                         : field.getValue().toString();
                 for (String line : value.replace("\t", "    ").lines().toList()) {
-                    rows.add(List.of(name, ReceivedMessage.escapeControls(line)));
+                    rows.add(List.of(name, Output.escapeControls(line)));
                     name = "";
                 }
             }
@@ -145,8 +145,8 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
                     message.id(),
                     message.ago("sentAt"),
                     message.text("state"),
-                    Output.orDash(ReceivedMessage.escapeControls(message.text("key"))),
-                    Output.orDash(ReceivedMessage.escapeControls(message.text("group"))),
+                    Output.orDash(Output.escapeControls(message.text("key"))),
+                    Output.orDash(Output.escapeControls(message.text("group"))),
                     message.displayText(false)));
         }
         out.lines(Output.table(rows));

@@ -214,4 +214,19 @@ public final class Output {
         }
         return lines;
     }
+
+    /** Makes text from users safe for a terminal. */
+    public static String escapeControls(String text) {
+        var escaped = new StringBuilder();
+        text.codePoints().forEach(c -> {
+            if (c == '\n') {
+                escaped.append("\\n");
+            } else if (Character.isISOControl(c) || Character.getType(c) == Character.FORMAT) {
+                escaped.append(String.format("\\u%04x", c));
+            } else {
+                escaped.appendCodePoint(c);
+            }
+        });
+        return escaped.toString();
+    }
 }

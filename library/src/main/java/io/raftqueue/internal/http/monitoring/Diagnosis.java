@@ -1,0 +1,28 @@
+package io.raftqueue.internal.http.monitoring;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Why a queue does not drain, as far as its counters alone do not say.
+ *
+ * @param blocker null if no group is stuck
+ * @param failures null unless most deliveries fail
+ */
+record Diagnosis(@Nullable Blocker blocker, @Nullable Failures failures) {
+    static final Diagnosis HEALTHY = new Diagnosis(null, null);
+
+    /**
+     * A message that holds up its group.
+     *
+     * @param cause its last error, or else what it is waiting for
+     */
+    record Blocker(String group, long id, boolean leased, String cause) {}
+
+    /**
+     * Deliveries that fail.
+     *
+     * @param all whether none has succeeded recently
+     * @param error the most frequent error in a sample, or null if the sample has none
+     */
+    record Failures(boolean all, @Nullable String error) {}
+}

@@ -1,0 +1,255 @@
+package io.raftqueue.internal.http.monitoring;
+
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.spi.NodeInternals;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out why queues do not drain, by sampling the messages of those that have blocked messages or failures. It works
+ * in the background, because the overview must respond even if the disk or the Raft thread does not. Thread-safe.
+ */
+public final class QueueDiagnostics {
+    public static final int INTERVAL_SECONDS = 1;
+
+    private static final Logger LOG = LoggerFactory.getLogger(QueueDiagnostics.class);
+    private static final Duration WINDOW = Duration.ofMinutes(1);
+    private static final long COUNTER_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final int SAMPLE_MESSAGES = 100;
+    private static final int SAMPLE_BYTES = 1 << 20;
+    private static final int MAX_BLOCKERS = 3;
+    private static final int MIN_FAILURES = 3;
+
+    private final RaftNode node;
+    private final LongSupplier nanoTime;
+    private final Map<String, Observed> observed = new ConcurrentHashMap<>();
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    private record Counters(long nanos, long failed, long acked) {}
+
+    /** What is kept of a message: not its payload. */
+    private record Sampled(
+            long id,
+            MessageState state,
+            @Nullable String group,
+            int deliveries,
+            @Nullable String error,
+            long blockedBy,
+            @Nullable Instant until,
+            @Nullable String holder,
+            @Nullable Instant diedAt) {
+        boolean hasFailed() {
+            return error != null || deliveries > (state == MessageState.LEASED ? 1 : 0);
+        }
+
+        static Sampled of(MessageStatus<?> status) {
+            return new Sampled(
+                    status.message().id(),
+                    status.state(),
+                    status.message().group(),
+                    status.deliveryCount(),
+                    status.error(),
+                    status.blockedBy(),
+                    status.until(),
+                    status.holder(),
+                    status.diedAt());
+        }
+    }
+
+    /** The history of one queue. Except for the diagnosis, only the running round uses it. */
+    private static final class Observed {
+        final Deque<Counters> window = new ArrayDeque<>();
+
+        /** When each of the current blockers was first seen. */
+        Map<Long, Long> blockingSince = Map.of();
+
+        long examinedNanos;
+        volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
+
+        Observed(QueueStats queue, long now) {
+            examinedNanos = now - WINDOW.toNanos();
+            // Old failures say nothing about the present, unless nothing has ever succeeded.
+            window.add(new Counters(now, queue.acked() == 0 ? 0 : queue.failed(), queue.acked()));
+        }
+
+        void count(QueueStats queue, long now) {
+            if (now - window.getLast().nanos() >= COUNTER_INTERVAL_NANOS) {
+                window.add(new Counters(now, queue.failed(), queue.acked()));
+            }
+            while (now - window.getFirst().nanos() > WINDOW.toNanos()) {
+                window.removeFirst();
+            }
+        }
+    }
+
+    public QueueDiagnostics(RaftNode node, LongSupplier nanoTime) {
+        this.node = node;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns the latest diagnosis. Never blocks. */
+    Diagnosis of(QueueStats queue) {
+        Observed known = observed.get(queue.name());
+        return known == null ? Diagnosis.HEALTHY : known.diagnosis;
+    }
+
+    /** Examines as many queues as fit into a short round, in turn. Call every {@link #INTERVAL_SECONDS}. */
+    public void examine() {
+        if (!running.compareAndSet(false, true)) {
+            return; // the previous round is waiting for the disk, and must not be joined by more threads
+        }
+        try {
+            examineRound(nanoTime.getAsLong());
+        } catch (RaftQueueException e) {
+            LOG.debug("cannot examine the queues; the node's own health shows why", e);
+        } finally {
+            running.set(false);
+        }
+    }
+
+    private void examineRound(long now) {
+        Map<String, QueueStats> suspects = node.queues().stream()
+                .filter(queue -> queue.blocked() > 0 || queue.failed() > 0)
+                .collect(Collectors.toMap(QueueStats::name, queue -> queue));
+        observed.keySet().retainAll(suspects.keySet());
+        suspects.forEach((name, queue) -> observed.computeIfAbsent(name, unused -> new Observed(queue, now))
+                .count(queue, now));
+        var inTurn = new ArrayList<>(observed.entrySet());
+        inTurn.sort(Comparator.comparingLong(entry -> entry.getValue().examinedNanos - now));
+        for (var entry : inTurn) {
+            QueueStats queue = Objects.requireNonNull(suspects.get(entry.getKey()));
+            Observed known = entry.getValue();
+            known.examinedNanos = now;
+            Diagnosis.Blocker blocker = findBlocker(queue, known, now);
+            // The retries of a single blocker are the same problem, not a second one.
+            boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
+            known.diagnosis = new Diagnosis(blocker, explained ? null : findFailures(queue, known.window.getFirst()));
+            if (nanoTime.getAsLong() - now > ROUND_NANOS) {
+                return;
+            }
+        }
+    }
+
+    /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */
+    private Diagnosis.@Nullable Blocker findBlocker(QueueStats queue, Observed known, long now) {
+        Map<Long, Long> since = new LinkedHashMap<>();
+        if (queue.blocked() > 0) {
+            sample(queue, Set.of(MessageState.READY), 0, SAMPLE_MESSAGES).stream()
+                    .map(Sampled::blockedBy)
+                    .filter(id -> id != 0)
+                    .distinct()
+                    .limit(MAX_BLOCKERS)
+                    .forEach(id -> since.put(id, known.blockingSince.getOrDefault(id, now)));
+        }
+        known.blockingSince = since;
+        for (var blocker : since.entrySet()) {
+            for (Sampled message : sample(queue, Set.of(MessageState.values()), blocker.getKey(), 1)) {
+                String cause = cause(message, Duration.ofNanos(now - blocker.getValue()));
+                if (message.id() == blocker.getKey() && message.state() != MessageState.DEAD && cause != null) {
+                    return new Diagnosis.Blocker(
+                            String.valueOf(message.group()),
+                            message.id(),
+                            message.state() == MessageState.LEASED,
+                            cause);
+                }
+            }
+        }
+        return null;
+    }
+
+    private static @Nullable String cause(Sampled blocker, Duration blocking) {
+        boolean leased = blocker.state() == MessageState.LEASED;
+        Instant until = blocker.until();
+        if (blocker.error() != null) {
+            return ErrorPattern.summary(blocker.error());
+        } else if (blocker.hasFailed()) {
+            return "it failed without an error, or its lease expired";
+        } else if (leased && blocking.compareTo(WINDOW) > 0) {
+            return (blocker.holder() == null ? "a consumer" : blocker.holder()) + " has held it for over a minute";
+        } else if (!leased && until != null && until.isAfter(Instant.now().plus(WINDOW))) {
+            return "it is delayed until " + until.truncatedTo(ChronoUnit.MINUTES);
+        }
+        return null;
+    }
+
+    private Diagnosis.@Nullable Failures findFailures(QueueStats queue, Counters before) {
+        long failed = queue.failed() - before.failed();
+        long acked = queue.acked() - before.acked();
+        boolean failing = failed >= MIN_FAILURES && failed > acked;
+        if (queue.depth() + queue.leased() + queue.delayed() == 0
+                || (!failing && (acked > 0 || queue.delayed() == 0))) {
+            return null;
+        }
+        List<Sampled> failures = recentFailures(queue, Set.of(MessageState.DELAYED));
+        // With a long backoff, a queue in which everything fails may have no delivery in the whole window.
+        if (!failing && failures.size() < MIN_FAILURES) {
+            return null;
+        }
+        if (failures.isEmpty()) {
+            failures = recentFailures(queue, Set.of(MessageState.READY, MessageState.LEASED));
+        }
+        if (failures.isEmpty()) {
+            failures = recentFailures(queue, Set.of(MessageState.DEAD));
+        }
+        if (failures.isEmpty() && queue.leased() == 0) {
+            return null; // the failed messages were requeued or deleted, or are reported as dead letters
+        }
+        return new Diagnosis.Failures(acked == 0, mostFrequentError(failures));
+    }
+
+    private List<Sampled> recentFailures(QueueStats queue, Set<MessageState> states) {
+        Instant start = Instant.now().minus(WINDOW);
+        return sample(queue, states, 0, SAMPLE_MESSAGES).stream()
+                .filter(message -> message.state() == MessageState.DEAD
+                        ? message.diedAt() != null && message.diedAt().isAfter(start)
+                        : message.hasFailed())
+                .toList();
+    }
+
+    private static @Nullable String mostFrequentError(List<Sampled> failures) {
+        return failures.stream()
+                .flatMap(message -> Stream.ofNullable(message.error()))
+                .collect(Collectors.groupingBy(ErrorPattern::of))
+                .values()
+                .stream()
+                .max(Comparator.comparingInt(List::size))
+                .map(errors -> ErrorPattern.summary(errors.get(0)))
+                .orElse(null);
+    }
+
+    private List<Sampled> sample(QueueStats queue, Set<MessageState> states, long fromId, int limit) {
+        var found = new ArrayList<Sampled>();
+        long[] bytes = {0};
+        NodeInternals.of(node).scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
+            found.add(Sampled.of(message));
+            bytes[0] += message.message().payload().payload().length;
+            return found.size() < limit && bytes[0] < SAMPLE_BYTES;
+        });
+        return found;
+    }
+}

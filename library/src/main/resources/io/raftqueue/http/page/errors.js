@@ -1,0 +1,103 @@
+// The messages of a queue, grouped by error.
+
+import {dialog, toast} from './dialogs.js';
+import {h, reconcile, setText} from './dom.js';
+import {count, duration, pluralize} from './format.js';
+import {scan} from './scan.js';
+import {searchUrl} from './search.js';
+import {queuePath} from './server.js';
+
+const MAX_GROUPS = 1_000;
+const MAX_ROWS = 20;
+
+const ago = time => Number.isFinite(time) ? `${duration(Math.max(0, Date.now() - time))} ago` : '–';
+
+/** Counts the dead letters, or the messages that await a retry, by error. */
+export function errorTable(queue, state, roles, onChange) {
+  const dead = state === 'dead';
+  const groups = new Map();
+  let withError = 0;
+  let maxRows = MAX_ROWS;
+  const rows = h('tbody', {});
+  const table = h('table', {class: 'errors', hidden: true}, h('caption', {class: 'visually-hidden'}, 'Errors'),
+    h('thead', {}, h('tr', {}, h('th', {scope: 'col'}, 'Error'), h('th', {scope: 'col', class: 'number'}, 'Count'),
+      dead && ['First died', 'Last died'].map(label => h('th', {scope: 'col', class: 'number wide'}, label)),
+      dead && h('th', {scope: 'col', class: 'actions'}, h('span', {class: 'visually-hidden'}, 'Actions')))),
+    rows);
+  const rest = h('button', {type: 'button', class: 'plain', hidden: true, onclick: () => {
+    maxRows = MAX_GROUPS;
+    draw();
+  }});
+  const progress = scan('GET', `${queuePath(queue)}/errors?state=${state}&timeout=4s`, page => {
+    page.errors.forEach(add);
+    draw();
+  }, complete => {
+    progress.hidden = complete;
+  });
+
+  function add(part) {
+    withError += part.count;
+    if (!groups.has(part.id) && groups.size < MAX_GROUPS) {
+      groups.set(part.id, {...part, count: 0, first: Infinity, last: -Infinity});
+    }
+    const group = groups.get(part.id);
+    if (group) {
+      group.count += part.count;
+      group.first = Math.min(group.first, Date.parse(part.firstDiedAt) || Infinity);
+      group.last = Math.max(group.last, Date.parse(part.lastDiedAt) || -Infinity);
+    }
+  }
+
+  function draw() {
+    const shown = [...groups.values()].sort((a, b) => b.count - a.count).slice(0, maxRows);
+    reconcile(rows, shown, group => group.id, makeRow, (row, group) => {
+      setText(row.cells[1], count(group.count));
+      if (dead) {
+        setText(row.cells[2], ago(group.first));
+        setText(row.cells[3], ago(group.last));
+      }
+    });
+    const others = withError - shown.reduce((sum, group) => sum + group.count, 0);
+    table.hidden = shown.length === 0;
+    rest.hidden = others === 0;
+    rest.disabled = shown.length === groups.size;
+    setText(rest, `${pluralize(others, 'more message')} with other errors`);
+  }
+
+  function makeRow(group) {
+    const link = dead ? searchUrl(queue, 'error', group.id) : searchUrl(queue, 'id', group.exampleId);
+    return h('tr', {}, h('th', {scope: 'row'}, h('a', {href: link, title: group.example}, group.pattern || '(blank)')),
+      h('td', {class: 'number'}),
+      dead && [h('td', {class: 'number wide'}), h('td', {class: 'number wide'}), h('td', {class: 'end'}, roles.includes('admin') && [
+        h('button', {type: 'button', onclick: () => confirm(group, 'requeue')}, 'Requeue these…'), ' ',
+        h('button', {type: 'button', onclick: () => confirm(group, 'delete')}, 'Delete these…')])]);
+  }
+
+  function confirm(group, action) {
+    const verb = action === 'delete' ? 'Delete' : 'Requeue';
+    const number = `${progress.hidden ? '' : 'at least '}${pluralize(group.count, 'dead letter')}`;
+    const status = h('div', {});
+    dialog({
+      title: `${verb} ${number} with this error?`,
+      content: [h('pre', {class: 'error-text'}, group.pattern),
+        h('p', {}, action === 'delete' ? 'This cannot be undone.' : 'They return to their original positions, and are delivered again.',
+          ' It includes those that have died of this error since they were counted.'), status],
+      action: `${verb} ${number}`,
+      danger: action === 'delete',
+      onSubmit: () => new Promise(resolve => {
+        let changed = 0;
+        status.replaceChildren(scan('POST', `${queuePath(queue)}/dead-letters:${action}?error=${group.id}`, page => {
+          changed += page.requeued ?? page.deleted;
+        }, complete => {
+          toast(`${action === 'delete' ? 'Deleted' : 'Requeued'} ${pluralize(changed, 'dead letter')}${complete ? '' : ' so far'}.`);
+          onChange();
+          if (complete) { // otherwise the dialog stays open, with the reason and a button to continue
+            resolve();
+          }
+        }));
+      }),
+    });
+  }
+
+  return h('div', {class: 'by-error'}, table, rest, progress);
+}

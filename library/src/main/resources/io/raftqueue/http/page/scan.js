@@ -1,0 +1,55 @@
+// Scans read a queue one bounded request at a time, so they can show progress and be stopped.
+
+import {h, setText} from './dom.js';
+import {count} from './format.js';
+import {request} from './server.js';
+
+/**
+ * A scan with its progress line. `onPage` gets each response, parsed and as text, and returns false to pause the scan.
+ * `onEnd` runs when it is complete, paused, stopped or has failed.
+ */
+export function scan(method, path, onPage, onEnd = () => {}) {
+  let cursor = null;
+  let scanned = 0;
+  let total = 0;
+  let stopped = false;
+  const bar = h('progress', {'aria-label': 'Progress'});
+  const text = h('span', {class: 'muted', role: 'status'});
+  const stop = h('button', {type: 'button', onclick: () => {
+    stopped = stop.disabled = true;
+  }}, 'Stop');
+  const resume = h('button', {type: 'button', onclick: run}, 'Continue');
+  const element = h('div', {class: 'scan'}, bar, text, stop, resume);
+  const progress = () => `${count(scanned)} of ${count(Math.max(total, scanned))} messages read`;
+
+  async function run() {
+    stopped = stop.disabled = stop.hidden = bar.hidden = false;
+    resume.hidden = true;
+    let complete = false;
+    try {
+      // Leaving the page or closing the dialog also stops the scan.
+      do {
+        const response = await request(method, `${path}${cursor ? `&cursor=${cursor}` : ''}`);
+        const page = JSON.parse(response);
+        cursor = page.cursor;
+        complete = !cursor;
+        scanned += page.scanned;
+        total = Math.max(total, page.total);
+        bar.value = scanned / Math.max(1, total);
+        setText(text, progress());
+        if (onPage(page, response) === false) {
+          stopped = true;
+        }
+      } while (!complete && !stopped && element.isConnected);
+      setText(text, complete ? `Complete: all ${count(scanned)} read.` : `Incomplete: ${progress()}.`);
+    } catch (error) {
+      setText(text, `Incomplete: ${progress()}. ${error.message}`);
+    }
+    stop.hidden = bar.hidden = true;
+    resume.hidden = complete;
+    onEnd(complete);
+  }
+
+  run();
+  return element;
+}

@@ -1,0 +1,56 @@
+// Finds messages of one queue, in all states.
+
+import {h} from './dom.js';
+import {messages} from './json.js';
+import {messageList} from './messages.js';
+import {scan} from './scan.js';
+import {queuePath, request} from './server.js';
+
+const PAGE_SIZE = 50;
+const FIELDS = {text: 'Any text', id: 'Message id', key: 'Key', group: 'Group', header: 'Header', error: 'Error id'};
+
+/** The URL of a search. */
+export const searchUrl = (queue, field, value) =>
+  `#/queues/${encodeURIComponent(queue)}/search?${new URLSearchParams({[field]: value})}`;
+
+/** Returns the search form and the results for the criterion in `params`. */
+export async function searchView(queue, params, roles, onChange) {
+  const field = Object.keys(FIELDS).find(name => params.has(name)) ?? 'text';
+  const value = params.get(field) ?? '';
+  const select = h('select', {'aria-label': 'Search by'},
+    Object.entries(FIELDS).map(([name, label]) => h('option', {value: name, selected: name === field}, label)));
+  const input = h('input', {type: 'search', value, required: true, 'aria-label': 'Search for', placeholder: 'A-17, or for a header, name=value'});
+  const form = h('form', {class: 'above search', role: 'search', onsubmit: event => {
+    event.preventDefault();
+    const url = searchUrl(queue, select.value, input.value.trim());
+    if (location.hash === url) {
+      onChange();
+    } else {
+      location.hash = url;
+    }
+  }}, select, input, h('button', {class: 'primary'}, 'Search'));
+  if (!value) {
+    return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in keys, groups, headers and errors.')];
+  }
+  const list = messageList(queue, roles, onChange, {showState: true, expanded: field === 'id'});
+  if (field === 'id') {
+    try {
+      list.add(messages(`[${(await request('GET', `${queuePath(queue)}/messages/${encodeURIComponent(value)}`)).trim()}]`));
+      return [form, list.element];
+    } catch (error) {
+      return [form, h('p', {class: 'none', role: 'alert'}, error.message)];
+    }
+  }
+  const none = h('p', {class: 'none', hidden: true}, 'No message matches. Messages that were consumed are not kept.');
+  const query = new URLSearchParams({[field]: value, limit: PAGE_SIZE, timeout: '4s', ...field === 'error' && {state: 'dead'}});
+  let sincePause = 0;
+  const progress = scan('GET', `${queuePath(queue)}/messages:search?${query}`, (page, response) => {
+    list.add(messages(response));
+    sincePause += page.messages.length;
+    return sincePause < PAGE_SIZE;
+  }, complete => {
+    sincePause = 0;
+    none.hidden = !complete || list.size() > 0;
+  });
+  return [form, progress, list.element, none];
+}
