@@ -3,7 +3,6 @@ package io.raftqueue.internal.http.monitoring;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -15,18 +14,13 @@ public record ErrorPattern(String id, String text) {
     public static final Pattern ID = Pattern.compile("[0-9a-f]{12}");
 
     private static final int MAX_LINE_LENGTH = 200;
+    private static final int MIN_HEX_ID_LENGTH = 6;
 
     /** The length to which the queue truncates errors. */
     private static final int TRUNCATED_LENGTH = 1_024;
 
     /** The start of a line of a stack trace in Java, .NET, JavaScript, Python, Ruby or PHP. */
     private static final Pattern FRAME = Pattern.compile("\\s|at |#\\d|Traceback \\(|Stack trace:|Node\\.js v");
-
-    /** A word, or a compound such as a UUID, an address or a class name. */
-    private static final Pattern TOKEN = Pattern.compile("[\\p{L}\\p{N}_]++(?:[-.@+][\\p{L}\\p{N}_]++)*+");
-
-    private static final Pattern VARIABLE = Pattern.compile("[\\p{N}@]|^[a-f]{6,}$");
-    private static final Pattern EXCEPTION = Pattern.compile("(?:Exception|Error)$");
 
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
@@ -57,35 +51,74 @@ public record ErrorPattern(String id, String text) {
 
     /** Cuts after a token, so that no fragment of an id remains. */
     private static String shorten(String line) {
-        if (line.codePointCount(0, line.length()) <= MAX_LINE_LENGTH) {
-            return line.strip();
-        }
         int end = 0;
-        Matcher token = TOKEN.matcher(line);
-        // Variable parts count as one character; otherwise their length would decide where the line ends.
-        for (int kept = 0; kept < MAX_LINE_LENGTH && token.find(); end = token.end()) {
-            kept += token.start()
-                    - end
-                    + (VARIABLE.matcher(token.group()).find()
-                            ? 1
-                            : token.group().length());
+        // An id counts as one character; otherwise its length would decide where the line ends.
+        for (int kept = 0; kept < MAX_LINE_LENGTH && end < line.length(); ) {
+            int start = end;
+            end = tokenEnd(line, start);
+            kept += isVariable(line, start, end) ? 1 : end - start;
         }
-        return token.hitEnd() ? line.strip() : line.substring(0, end) + "…";
+        return end == line.length() ? line.strip() : line.substring(0, end) + "…";
     }
 
+    /** Runs for every dead letter of a scan, which is why it avoids regular expressions for ordinary words. */
     private static String mask(String line) {
-        var masked = new StringBuilder();
-        String previous = "";
-        int end = 0;
-        for (Matcher token = TOKEN.matcher(line); token.find(); end = token.end()) {
-            String word = token.group();
-            boolean constant = !VARIABLE.matcher(word).find()
-                    || EXCEPTION.matcher(word).find()
-                    || (STATUS.matcher(word).matches()
-                            && BEFORE_STATUS.matcher(previous).matches());
-            masked.append(line, end, token.start()).append(constant ? word : "#");
-            previous = word;
+        var masked = new StringBuilder(line.length());
+        int previousStart = 0;
+        int previousEnd = 0;
+        for (int start = 0, end; start < line.length(); start = end) {
+            end = tokenEnd(line, start);
+            if (isVariable(line, start, end)
+                    && !isSignificant(line.substring(start, end), line.substring(previousStart, previousEnd))) {
+                masked.append('#');
+            } else {
+                masked.append(line, start, end);
+            }
+            if (isWordPart(line.charAt(start))) {
+                previousStart = start;
+                previousEnd = end;
+            }
         }
-        return masked.append(line, end, line.length()).toString();
+        return masked.toString();
+    }
+
+    private static boolean isSignificant(String word, String previous) {
+        return word.endsWith("Exception")
+                || word.endsWith("Error")
+                || (STATUS.matcher(word).matches()
+                        && BEFORE_STATUS.matcher(previous).matches());
+    }
+
+    /** A token is a word, a compound such as a UUID, an address or a class name, or one other character. */
+    private static int tokenEnd(String line, int start) {
+        if (!isWordPart(line.charAt(start))) {
+            return line.offsetByCodePoints(start, 1);
+        }
+        int end = start + 1;
+        while (end < line.length() && (isWordPart(line.charAt(end)) || joinsWords(line, end))) {
+            end++;
+        }
+        return end;
+    }
+
+    private static boolean joinsWords(String line, int at) {
+        return "-.@+".indexOf(line.charAt(at)) >= 0 && at + 1 < line.length() && isWordPart(line.charAt(at + 1));
+    }
+
+    private static boolean isWordPart(char c) {
+        return Character.isLetterOrDigit(c) || c == '_';
+    }
+
+    /** Whether the token has a digit, or is an email address or a hexadecimal id that happens to have no digit. */
+    private static boolean isVariable(String line, int start, int end) {
+        boolean hex = end - start >= MIN_HEX_ID_LENGTH;
+        for (int at = start; at < end; at++) {
+            char c = line.charAt(at);
+            if (Character.isDigit(c) || (c == '@' && at > start)) {
+                return true;
+            }
+            hex &= c >= 'a' && c <= 'f';
+        }
+        return hex;
     }
 }
