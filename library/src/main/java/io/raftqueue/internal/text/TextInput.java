@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -178,19 +177,25 @@ public final class TextInput {
         if (next < 0) {
             return null;
         }
-        var out = new ByteArrayOutputStream();
+        byte[] bytes = new byte[0];
+        int length = 0;
         for (; next >= 0 && next != '\n'; next = read()) {
             int from = position;
             while (position < text.length && text[position] != '\n' && text[position] != '\r') {
                 position++;
             }
-            if (position - from >= maxBytes - out.size()) {
+            int needed = length + 1 + position - from;
+            if (needed > maxBytes) {
                 throw new UnreadableException("line " + line + " is longer than " + (maxBytes >> 20) + " MiB");
             }
-            out.write(next);
-            out.write(text, from, position - from);
+            if (needed > bytes.length) { // doubling beyond the limit would exhaust a small heap
+                bytes = Arrays.copyOf(bytes, Math.min(maxBytes, Math.max(needed, 2 * bytes.length)));
+            }
+            bytes[length] = (byte) next;
+            System.arraycopy(text, from, bytes, length + 1, position - from);
+            length = needed;
         }
-        return out.toByteArray();
+        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
     }
 
     /**
