@@ -356,6 +356,27 @@ class AccessTest {
     }
 
     @Test
+    void editIsAuditedWithoutItsPayload() throws Exception {
+        String ops = token("ops", "admin");
+        serve();
+        orders.send("a payload");
+        orders.lease().reject("invalid card");
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            assertThat(request(ops, "POST /queues/orders/dead/1/requeue", "card 4111")
+                            .status())
+                    .isEqualTo(200);
+            assertThat(request(ops, "POST /queues/orders/messages/1/release", null)
+                            .status())
+                    .isEqualTo(204);
+
+            assertThat(audit.drain())
+                    .containsExactly(
+                            "INFO ops from 127.0.0.1: POST /queues/orders/dead/1/requeue 200",
+                            "INFO ops from 127.0.0.1: POST /queues/orders/messages/1/release 204");
+        }
+    }
+
+    @Test
     void adminActionsAndRejectionsAreAudited() throws IOException {
         String ops = token("ops", "admin");
         String shop = token("shop", "send");

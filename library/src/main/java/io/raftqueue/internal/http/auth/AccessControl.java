@@ -256,7 +256,9 @@ public final class AccessControl {
         int status = response.status();
         if (access != null && call.permission().role() == ClientRole.ADMIN) {
             byte[] body = call.body();
-            String suffix = body.length == 0 || status >= 300 ? "" : " " + new String(body, StandardCharsets.UTF_8);
+            boolean logsBody =
+                    body.length > 0 && status < 300 && !call.permission().hasPayload();
+            String suffix = logsBody ? " " + new String(body, StandardCharsets.UTF_8) : "";
             Audit.log(call.principal().name(), address(exchange), request(exchange) + " " + status + suffix);
         }
     }

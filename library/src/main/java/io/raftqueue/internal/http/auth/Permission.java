@@ -8,8 +8,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param role null if no particular role is required
  * @param queue the queue of {@link Scope#NAMED_QUEUE}, otherwise empty
+ * @param hasPayload whether the body of an admin request is a message payload, which the audit log must omit
  */
-public record Permission(@Nullable ClientRole role, Scope scope, String queue) {
+public record Permission(@Nullable ClientRole role, Scope scope, String queue, boolean hasPayload) {
+    private Permission(@Nullable ClientRole role, Scope scope, String queue) {
+        this(role, scope, queue, false);
+    }
+
     /** The queues for which the role is required. */
     enum Scope {
         /** Any valid token is enough: the handler checks the roles. */
@@ -44,6 +49,11 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue) {
 
     public static Permission onQueue(ClientRole role, String queue) {
         return new Permission(role, Scope.NAMED_QUEUE, queue);
+    }
+
+    /** Returns a copy for a route whose body is a message payload. */
+    public Permission withPayload() {
+        return new Permission(role, scope, queue, true);
     }
 
     boolean requiresToken() {

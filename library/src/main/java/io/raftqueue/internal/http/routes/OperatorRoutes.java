@@ -25,7 +25,11 @@ import java.util.stream.Collectors;
 record OperatorRoutes(RaftNode node, QueueRoutes queues) {
 
     void addTo(RestRoutes routes) {
-        routes.on("POST", "/queues/{}/dead/{}/requeue", Permission.onQueueInPath(ADMIN), this::requeueEdited);
+        routes.on(
+                "POST",
+                "/queues/{}/dead/{}/requeue",
+                Permission.onQueueInPath(ADMIN).withPayload(),
+                this::requeueEdited);
         routes.numbered("POST", "/queues/{}/messages/{}/release", Permission.onQueueInPath(ADMIN), this::release);
         routes.read("/queues/{}/consumers", Permission.onQueueInPath(BROWSE), this::consumers);
     }
