@@ -111,15 +111,17 @@ final class SendRules {
             BatchContext batch) {
         long time = batch.time;
         MessageBody message = sending.message();
-        IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
+        String key = message.key();
+        Long content = key == null ? null : newKeys.get(key);
+        // A key that was validated as new must not match a quoted form that this command has added since.
+        IdempotencyKeys.Sent previous =
+                key != null && content != null ? keys.find(queue, key, time) : findPreviousSend(queue, message, time);
         if (previous != null) {
             return previous.id();
         }
         long id = queue.nextId();
         batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
         queue.add(message, sending.delayMillis(), sending.timeToLiveMillis(), time, queues.rules());
-        String key = message.key();
-        Long content = key == null ? null : newKeys.get(key);
         if (key != null && content != null) {
             keys.add(queue, key, content, id, time);
         }

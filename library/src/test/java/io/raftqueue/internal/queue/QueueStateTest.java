@@ -51,6 +51,20 @@ class QueueStateTest {
     }
 
     @Test
+    void keyAndItsQuotedFormInOneBatchAreTwoMessages() {
+        List<SendingCommand.OutgoingMessage> messages = new ArrayList<>();
+        for (String key : List.of("\"A-1\"", "A-1", "A-1")) {
+            var body = new MessageBody(new byte[key.length()], "text/plain", Map.of(), 0, key);
+            messages.add(new SendingCommand.OutgoingMessage(body, -1, -1));
+        }
+        var batch = new CommandBatch(
+                CommandCodec.LEVEL_7, NODE, 1, 1, List.of(new SendingCommand.SendEach("orders", messages)));
+
+        assertThat(state.apply(1, 0, batch, Changes.NONE))
+                .isEqualTo(new Outcome.Applied(List.of(new Result.SentEach(List.of(1L, 2L, 2L)))));
+    }
+
+    @Test
     void levelUpgradeKeepsTheState() {
         MessageBody message = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
         Command send = new Command.SendAll("orders", List.of(message, message));
