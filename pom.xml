@@ -489,8 +489,9 @@
     </profile>
 
     <profile>
-      <!-- mvn -Prelease deploy uploads the jars to Maven Central with sources, Javadoc and signatures. It needs a token for
-           the server "central" in settings.xml, and a gpg key. -->
+      <!-- mvn -Prelease -DskipTests clean deploy uploads the jars to Maven Central with sources, Javadoc and signatures. It
+           needs a token for the server "central" in settings.xml, and a gpg key. Test first with .ci/run: without -DskipTests,
+           the library's test jar would be published too. -->
       <id>release</id>
       <build>
         <plugins>

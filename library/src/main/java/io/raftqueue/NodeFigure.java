@@ -71,7 +71,14 @@ public enum NodeFigure {
      * @since 0.3.0
      */
     LAG_ENTRIES(
-            "Committed log entries that this node has not applied yet: if it grows, its disk or network is too slow");
+            "Committed log entries that this node has not applied yet: if it grows, its disk or network is too slow"),
+    /**
+     * 1 once the certificate of this node is in the last quarter of its lifetime and has at most 30 days left, else 0.
+     *
+     * @since 0.3.0
+     */
+    CERTIFICATE_EXPIRING(
+            "1 if this node's certificate is overdue for renewal: replace the file, which is reloaded automatically");
 
     private final String description;
 

@@ -78,6 +78,19 @@ public final class TestAuthority {
         return new Issued(keys.getPrivate(), sign("node", keys, from, until, false, names), this);
     }
 
+    /** Like {@link #member}, but with serverAuth as the only extended key usage, as public authorities issue it. */
+    public Issued serverOnlyMember(String id) {
+        KeyPair keys = newPair();
+        byte[] extensions = sequence(
+                sequence(hex("0603551d11"), octets(sequence(alternative("urn:raftqueue:shop:" + id)))),
+                sequence(hex("0603551d25"), octets(sequence(hex("06082b06010505070301")))));
+        Instant now = Instant.now();
+        return new Issued(
+                keys.getPrivate(),
+                sign("node", keys, now.minusSeconds(60), now.plus(Duration.ofDays(365)), extensions),
+                this);
+    }
+
     /** The certificate of a member of cluster "shop". */
     public Issued member(String id) {
         return issue("urn:raftqueue:shop:" + id, "localhost");
@@ -100,6 +113,10 @@ public final class TestAuthority {
         byte[] extension = authority
                 ? sequence(hex("0603551d13"), hex("0101ff"), octets(sequence(hex("0101ff"))))
                 : sequence(hex("0603551d11"), octets(alternatives));
+        return sign(subject, of, from, until, sequence(extension));
+    }
+
+    private X509Certificate sign(String subject, KeyPair of, Instant from, Instant until, byte[] extensions) {
         byte[] content = sequence(
                 Der.value(0xa0, hex("020102")),
                 Der.value(Der.INTEGER, new BigInteger(64, new java.util.Random()).toByteArray()),
@@ -108,7 +125,7 @@ public final class TestAuthority {
                 sequence(time(from), time(until)),
                 commonName(subject),
                 of.getPublic().getEncoded(),
-                Der.value(0xa3, sequence(extension)));
+                Der.value(0xa3, extensions));
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(pair.getPrivate());

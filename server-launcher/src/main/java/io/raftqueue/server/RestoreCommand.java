@@ -4,6 +4,7 @@ import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
+import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,9 +50,9 @@ final class RestoreCommand implements Callable<Integer> {
     public @Nullable Integer call() {
         Path target = Path.of(OptionValue.expandHome(directory));
         BackupReader.Content content;
-        try (InputStream stream = new BufferedInputStream(
-                backup.equals("-") ? System.in : Files.newInputStream(Path.of(OptionValue.expandHome(backup))),
-                BUFFER_BYTES)) {
+        try (InputStream source =
+                        backup.equals("-") ? System.in : Files.newInputStream(Path.of(OptionValue.expandHome(backup)));
+                InputStream stream = new BufferedInputStream(new ProgressStream(source), BUFFER_BYTES)) {
             content = BackupRestore.restore(stream, target);
         } catch (NoSuchFileException e) {
             throw CommandFailure.runtime("there is no file " + backup + ": specify a file written by \"queue backup\"");
@@ -71,5 +72,38 @@ final class RestoreCommand implements Callable<Integer> {
         out.println("start the first node with -dir=" + target + ", and all others with empty directories");
         out.flush();
         return 0;
+    }
+
+    /**
+     * Shows how much has been read. It does not forward {@code available()}, which fails if the file is a pipe, as in
+     * {@code queue restore <(zcat backup.gz) DIR}.
+     */
+    private static final class ProgressStream extends InputStream {
+        private final Progress progress = new Progress("MiB");
+        private final InputStream source;
+        private long bytesRead;
+
+        ProgressStream(InputStream source) {
+            this.source = source;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            int count = source.read(bytes, offset, length);
+            bytesRead += Math.max(count, 0);
+            progress.update(bytesRead >> 20);
+            return count;
+        }
+
+        @Override
+        public void close() {
+            progress.clear();
+        }
     }
 }

@@ -65,6 +65,14 @@ class CertsCommandTest {
     }
 
     @Test
+    void hostNameWithUnderscoreGetsAWarning() {
+        CommandResult result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal");
+
+        assertThat(result.exitCode()).isZero();
+        assertThat(result.err()).contains("queue_1.internal", "underscore").hasLineCount(1);
+    }
+
+    @Test
     void pemBlocksThatTheCommandDoesNotNeedAreIgnored() throws IOException {
         assertThat(certs("-cluster=shop", "node01=host1").exitCode()).isZero();
         String encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n";

@@ -8,14 +8,20 @@ import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.secrets.Trust;
+import io.raftqueue.simulation.TestAuthority;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.rmi.registry.LocateRegistry;
 import java.rmi.registry.Registry;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import javax.management.InstanceNotFoundException;
 import javax.management.MBeanServerConnection;
+import javax.management.MBeanServerDelegate;
+import javax.management.MBeanServerNotification;
 import javax.management.ObjectName;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
@@ -58,7 +64,7 @@ class RemoteJmxIT {
     void showsWhatRolesAllowAndRunsNoCode() throws Exception {
         firstOutputLine("certs -cluster=shop node01=localhost");
         String ops = firstOutputLine("token ops admin");
-        String readerToken = firstOutputLine("token look browse orders");
+        String readerToken = firstOutputLine("token look browse orders*");
         String send = firstOutputLine("token shop send");
         int http = processes.freePort();
         NodeProcess node = processes.start(
@@ -88,10 +94,64 @@ class RemoteJmxIT {
                     .hasMessageContaining("no client has this name and this token");
             assertThatThrownBy(this::connect).isInstanceOf(SecurityException.class);
             assertRegistryIsReadOnly();
+            notificationsAndJvmDetailsFollowTheToken(
+                    client, HostPort.parse("localhost:" + http, HostPort.Use.CONNECT), ops, readerToken);
         } finally {
             SSLContext.setDefault(before);
         }
         assertThat(node.warnings()).isEmpty();
+    }
+
+    private void notificationsAndJvmDetailsFollowTheToken(NodeClient client, HostPort server, String ops, String reader)
+            throws Exception {
+        try (JMXConnector admin = connect("ops", ops);
+                JMXConnector restricted = connect("look", reader)) {
+            MBeanServerConnection jvm = restricted.getMBeanServerConnection();
+            assertThatThrownBy(() ->
+                            jvm.getAttribute(new ObjectName(ManagementFactory.RUNTIME_MXBEAN_NAME), "InputArguments"))
+                    .isInstanceOf(InstanceNotFoundException.class);
+
+            List<String> seenByAdmin = registeredQueues(admin);
+            List<String> seenByReader = registeredQueues(restricted);
+            for (String queue : List.of("mails-new", "orders-new")) {
+                client.post(server, "/queues/" + queue + "/messages", "hello");
+                await().atMost(NodeProcess.TIMEOUT).until(() -> seenByAdmin.contains(queue));
+            }
+            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByReader.contains("orders-new"));
+            assertThat(seenByReader).containsExactly("orders-new");
+
+            Path access = processes.directory().resolve("access.txt");
+            String lines = Files.readString(access);
+            TestAuthority.write(access, lines.replaceAll("(?m)^look .*$", ""));
+            await().atMost(NodeProcess.TIMEOUT)
+                    .untilAsserted(() -> assertThatThrownBy(jvm::getMBeanCount).hasMessageContaining("revoked"));
+            client.post(server, "/queues/orders-while-revoked/messages", "hello");
+            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByAdmin.contains("orders-while-revoked"));
+
+            // Notifications arrive in order, so a later one shows that the earlier one was withheld.
+            TestAuthority.write(access, lines);
+            await().atMost(NodeProcess.TIMEOUT)
+                    .ignoreException(SecurityException.class)
+                    .until(() -> jvm.getMBeanCount() > 0);
+            client.post(server, "/queues/orders-later/messages", "hello");
+            await().atMost(NodeProcess.TIMEOUT).until(() -> seenByReader.contains("orders-later"));
+            assertThat(seenByReader).containsExactly("orders-new", "orders-later");
+        }
+    }
+
+    /** Listens for new MBeans as JConsole does, and collects the names of their queues. */
+    private static List<String> registeredQueues(JMXConnector connector) throws Exception {
+        var queues = new CopyOnWriteArrayList<String>();
+        connector
+                .getMBeanServerConnection()
+                .addNotificationListener(
+                        MBeanServerDelegate.DELEGATE_NAME,
+                        (notification, unused) -> queues.add(((MBeanServerNotification) notification)
+                                .getMBeanName()
+                                .getKeyProperty("name")),
+                        null,
+                        null);
+        return queues;
     }
 
     private void asAdmin(String token) throws Exception {
@@ -102,11 +162,12 @@ class RemoteJmxIT {
             assertThat(jvm.invoke(name, "snapshot", null, null)).isNotNull();
             assertThat(jvm.getAttribute(new ObjectName(ManagementFactory.RUNTIME_MXBEAN_NAME), "VmName"))
                     .isNotNull();
-            assertThat(List.of(jvm.getDomains())).containsExactlyInAnyOrder("io.raftqueue", "java.lang");
+            assertThat(List.of(jvm.getDomains()))
+                    .containsExactlyInAnyOrder("io.raftqueue", "java.lang", "JMImplementation");
             assertThat(jvm.queryNames(null, null).stream()
                             .map(ObjectName::getDomain)
                             .collect(Collectors.toSet()))
-                    .containsExactlyInAnyOrder("io.raftqueue", "java.lang");
+                    .containsExactlyInAnyOrder("io.raftqueue", "java.lang", "JMImplementation");
 
             // The known ways to execute code, write files or kill a node through JMX.
             assertThatThrownBy(() -> jvm.createMBean("javax.management.loading.MLet", new ObjectName("x:type=MLet")))

@@ -17,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * after each handshake and each reload, because the JDK does not verify the certificate of a resumed session.
  */
 final class MemberTrust extends X509ExtendedTrustManager {
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
+
     private final @Nullable X509ExtendedTrustManager authorities;
     private final Set<String> clusters;
 
@@ -85,6 +89,7 @@ final class MemberTrust extends X509ExtendedTrustManager {
                 authorities.checkServerTrusted(chain, "UNKNOWN");
             }
         } catch (CertificateException e) {
+            requireKeyUsage(chain[0], isClient);
             String signer = chain[chain.length - 1].getIssuerX500Principal().getName();
             String trusted = Stream.of(authorities.getAcceptedIssuers())
                     .map(certificate -> certificate.getSubjectX500Principal().getName())
@@ -101,6 +106,15 @@ final class MemberTrust extends X509ExtendedTrustManager {
                             + ": use certificates of one authority, or add that authority's certificate to those that this"
                             + " node trusts",
                     e);
+        }
+    }
+
+    private static void requireKeyUsage(X509Certificate certificate, boolean isClient) throws CertificateException {
+        List<String> usages = certificate.getExtendedKeyUsage();
+        if (usages != null && !usages.contains(ANY_USAGE) && !usages.contains(isClient ? CLIENT_AUTH : SERVER_AUTH)) {
+            throw new CertificateException(
+                    "its certificate lacks the extended key usage " + (isClient ? "clientAuth" : "serverAuth")
+                            + ": members connect to each other, so issue it with both serverAuth and clientAuth");
         }
     }
 

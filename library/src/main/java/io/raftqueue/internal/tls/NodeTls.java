@@ -38,7 +38,6 @@ public final class NodeTls implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
     private static final long FILE_CHECK_SECONDS = 1;
     static final long CONTEXT_CHECK_SECONDS = 10;
-    private static final long WARNING_DAYS = 30;
 
     /** The ALPN protocols of the bulk data connection and of the control connection. */
     private static final String DATA = "raftqueue-data";
@@ -158,6 +157,11 @@ public final class NodeTls implements AutoCloseable {
                 Duration.between(Instant.now(), current.expiresAt()).toMillis(), TimeUnit.DAYS.toMillis(1));
     }
 
+    /** Whether the certificate should have been renewed by now. */
+    public boolean isExpiring() {
+        return Instant.now().isAfter(current.renewBy());
+    }
+
     /**
      * Performs the TLS handshake on a connection to another member.
      *
@@ -263,7 +267,9 @@ public final class NodeTls implements AutoCloseable {
 
     private void warnIfExpiring() {
         long days = daysLeft();
-        if (days <= WARNING_DAYS && days != warnedDaysLeft) {
+        if (!isExpiring()) {
+            warnedDaysLeft = Long.MAX_VALUE;
+        } else if (days != warnedDaysLeft) {
             warnedDaysLeft = days;
             LOG.warn(
                     "the certificate of {} {} at {}: replace it; the new one is loaded without a restart",

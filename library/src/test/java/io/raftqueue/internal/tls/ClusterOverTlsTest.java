@@ -93,7 +93,8 @@ class ClusterOverTlsTest {
         assertThat(fourth.queue("orders", PayloadCodec.bytes()).take()).hasSize(900_000);
         assertThat(fourth.status().figures())
                 .containsEntry(NodeFigure.PLAIN_CONNECTIONS.key(), 0.0)
-                .containsEntry(NodeFigure.CERTIFICATE_DAYS_LEFT.key(), 364.0);
+                .containsEntry(NodeFigure.CERTIFICATE_DAYS_LEFT.key(), 364.0)
+                .containsEntry(NodeFigure.CERTIFICATE_EXPIRING.key(), 0.0);
     }
 
     @Test
@@ -196,7 +197,7 @@ class ClusterOverTlsTest {
     void upcomingExpiryIsLogged() {
         Instant soon = Instant.now().plus(Duration.ofDays(10)).plusSeconds(600);
         try (var log = new LoggedLines(NodeTls.class)) {
-            start(builder("node01", shop.issue(Instant.now().minusSeconds(60), soon, "urn:raftqueue:shop:node01"))
+            start(builder("node01", shop.issue(soon.minus(Duration.ofDays(365)), soon, "urn:raftqueue:shop:node01"))
                     .standalone());
             await().until(() -> log.drain().stream()
                     .anyMatch(

@@ -44,6 +44,15 @@ class UnusableCertificateFilesTest {
         }
     }
 
+    @Test
+    void certificateWithoutClientAuthIsRejectedForThatReason() {
+        Path file = SHOP.serverOnlyMember("node01").writeTo(directory.resolve("node01.pem"));
+
+        assertThatThrownBy(() -> NodeTls.ofMember(Tls.pem(file), "node01").close())
+                .hasMessageContaining("lacks the extended key usage clientAuth")
+                .hasMessageNotContaining("one authority");
+    }
+
     /** The error must not contain the time of the check, or it would never be logged. */
     @Test
     @Tag("slow")

@@ -18,12 +18,15 @@ import javax.management.InstanceNotFoundException;
 import javax.management.JMException;
 import javax.management.MBeanOperationInfo;
 import javax.management.MBeanServer;
+import javax.management.MBeanServerDelegate;
+import javax.management.MBeanServerNotification;
+import javax.management.Notification;
 import javax.management.ObjectInstance;
 import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's view of this JVM's MBeans: the RaftQueue MBeans that its roles allow, and the platform's stats. Anything
+ * One client's view of this JVM's MBeans: the RaftQueue MBeans that its roles allow, and the platform's stats if it may browse all queues. Anything
  * not listed here is denied, so that methods added in later Java versions cannot bypass it. In particular, a client
  * cannot create MBeans, or reach any that load classes, read files or run commands.
  */
@@ -138,9 +141,20 @@ final class GuardedBeans implements InvocationHandler {
     }
 
     private static boolean canSee(Client client, ObjectName bean) {
+        if (bean.equals(MBeanServerDelegate.DELEGATE_NAME)) {
+            return client.maySomewhere(ClientRole.BROWSE); // JConsole listens to it for new MBeans
+        }
         return bean.getDomain().equals(JAVA_DOMAIN)
-                ? client.maySomewhere(ClientRole.BROWSE)
+                ? client.mayEverywhere(ClientRole.BROWSE) // the JVM's arguments and properties may hold passwords
                 : may(client, ClientRole.BROWSE, bean);
+    }
+
+    /** Whether the client can see the MBean that the notification is about. */
+    static boolean canReceive(Client client, Notification notification) {
+        Object subject = notification instanceof MBeanServerNotification registration
+                ? registration.getMBeanName()
+                : notification.getSource();
+        return subject instanceof ObjectName bean && canSee(client, bean);
     }
 
     private static boolean may(Client client, ClientRole role, ObjectName bean) {

@@ -117,6 +117,10 @@ public final class JmxPort implements AutoCloseable {
     private static final class GuardedServer extends RMIJRMPServerImpl {
         private static final ThreadLocal<@Nullable MBeanServer> NEW_CLIENT_VIEW = new ThreadLocal<>();
 
+        private final int port;
+        private final SslRMIClientSocketFactory clientSide;
+        private final TlsServerSockets serverSide;
+        private final Map<String, Object> settings;
         private final Supplier<AccessList> access;
 
         GuardedServer(
@@ -127,6 +131,10 @@ public final class JmxPort implements AutoCloseable {
                 Supplier<AccessList> access)
                 throws IOException {
             super(port, clientSide, serverSide, settings);
+            this.port = port;
+            this.clientSide = clientSide;
+            this.serverSide = serverSide;
+            this.settings = settings;
             this.access = access;
         }
 
@@ -136,8 +144,10 @@ public final class JmxPort implements AutoCloseable {
                     subject.getPrivateCredentials(Client.class).iterator().next();
             NEW_CLIENT_VIEW.set(GuardedBeans.of(ManagementFactory.getPlatformMBeanServer(), access, client, caller()));
             try {
-                // Omit the subject, for which Java would require a security manager.
-                return super.makeClient(connectionId, null);
+                var connection = new GuardedConnection(
+                        this, connectionId, settings, () -> access.get().lookUp(client));
+                UnicastRemoteObject.exportObject(connection, port, clientSide, serverSide);
+                return connection;
             } finally {
                 NEW_CLIENT_VIEW.remove();
             }

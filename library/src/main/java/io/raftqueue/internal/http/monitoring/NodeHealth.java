@@ -13,7 +13,6 @@ final class NodeHealth {
     private static final int STALL_MILLIS = 3_000;
     private static final int SLOW_MILLIS = 500;
     private static final int MAX_LAG_ENTRIES = 10_000;
-    private static final int CERTIFICATE_DAYS = 30;
 
     private final NodeStatus status;
     private final List<HealthIssue> found = new ArrayList<>();
@@ -178,7 +177,7 @@ final class NodeHealth {
 
     private void checkCertificate() {
         double days = stat(NodeFigure.CERTIFICATE_DAYS_LEFT);
-        if (days < CERTIFICATE_DAYS) {
+        if (stat(NodeFigure.CERTIFICATE_EXPIRING) > 0) {
             add(
                     "certificate",
                     days < 0,

@@ -121,6 +121,7 @@ final class NodeMetrics {
         NodeTls tls = source.network().tls();
         if (tls != null) {
             put(values, NodeFigure.CERTIFICATE_DAYS_LEFT, tls.daysLeft());
+            put(values, NodeFigure.CERTIFICATE_EXPIRING, tls.isExpiring() ? 1 : 0);
             put(values, NodeFigure.PLAIN_CONNECTIONS, source.network().plainConnections());
         }
         return values;
