@@ -1,9 +1,13 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.NoLeaderException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +82,41 @@ class ReleasedNodesIT {
         assertThat(succeeds("purge", "orders", "--yes")).containsExactly("{\"purged\":38}");
         assertThat(run("receive", "orders")).isEqualTo(new CommandRun(3, "", ""));
         assertThat(run("receive", "none", "--wait=10m").err()).startsWith("there is no queue none");
+    }
+
+    /** The server would reject the whole request, with the commands of other callers in it, on every retry. */
+    @Test
+    void clientDoesNotSendRepairsToAReleaseWithoutThem() throws Exception {
+        start("2d4fa509");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            RaftQueue<String> orders = client.queue("orders", String.class);
+            long id = orders.send("a");
+            orders.lease().reject("broken");
+
+            assertThatThrownBy(() -> orders.release(id))
+                    .isInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade")
+                    .hasMessageNotContaining("malformed");
+            assertThatThrownBy(() -> orders.deadLetters().requeue(id, "b"))
+                    .isInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade")
+                    .hasMessageNotContaining("malformed");
+            assertThat(orders.deadLetters().requeue(id)).isTrue();
+        }
+    }
+
+    @Test
+    void repairMayBeTheFirstCallOfAClient() throws Exception {
+        http = "localhost:" + processes.freePort();
+        processes
+                .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
+                .awaitLine("node01 is leader of .*")
+                .post("/queues/orders/messages?delay=1h", "1");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            assertThat(client.queue("orders", String.class).release(1)).isTrue();
+        }
     }
 
     /** Level 7 must stay off while a node of the third release is a member, or that node would stop or diverge. */

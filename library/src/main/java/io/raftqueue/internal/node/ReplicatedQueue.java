@@ -30,6 +30,7 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
@@ -508,6 +509,9 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public boolean release(long id) {
         handle.checkOpen();
+        if (node.backend.formatLevel() < CommandCodec.LEVEL_7) {
+            awaitReadBarrier(); // a client learns the cluster's level from a response
+        }
         return id > 0
                 && Calls.await(submit(new DeliveryCommand.MakeReady(name, id))) instanceof Result.Requeued released
                 && released.count() == 1;

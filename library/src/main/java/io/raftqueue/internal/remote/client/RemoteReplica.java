@@ -197,6 +197,12 @@ public final class RemoteReplica implements QueueBackend {
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
+        // An older server would reject the whole request, with the other commands in it. A lease only loses its name.
+        if (!(command instanceof DeliveryCommand.Lease) && command.level() > level) {
+            return CompletableFuture.failedFuture(new NoLeaderException(
+                    "not applied: not every member of the cluster is known to run a release that can do this;"
+                            + " upgrade them, or retry when they are up (" + describeState() + ")"));
+        }
         var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
         if (calls.admit(call)) {
             if (!requests.add(call)) {
