@@ -15,6 +15,7 @@ public record ErrorPattern(String id, String text) {
 
     private static final int MAX_LINE_LENGTH = 200;
     private static final int MIN_HEX_ID_LENGTH = 6;
+    private static final int MAX_CONTEXT_LENGTH = 20;
 
     /** The length to which the queue truncates errors. */
     private static final int TRUNCATED_LENGTH = 1_024;
@@ -26,6 +27,12 @@ public record ErrorPattern(String id, String text) {
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
 
     private static final Pattern BEFORE_STATUS = Pattern.compile("(?i)http|status|code|errno|signal|exit");
+
+    /** These contexts also precede ids and counts, so only a number that can be an HTTP error is kept there. */
+    private static final Pattern HTTP_ERROR = Pattern.compile("[45]\\d\\d");
+
+    private static final Pattern BEFORE_HTTP_ERROR = Pattern.compile(
+            "(?i)(?:http/[\\d.]+|status|code|error|response|responded(?: with)?|returned|failed with)\\W*$");
 
     public static ErrorPattern of(String error) {
         String text = mask(summary(error));
@@ -69,7 +76,8 @@ public record ErrorPattern(String id, String text) {
         for (int start = 0, end; start < line.length(); start = end) {
             end = tokenEnd(line, start);
             if (isVariable(line, start, end)
-                    && !isSignificant(line.substring(start, end), line.substring(previousStart, previousEnd))) {
+                    && !isSignificant(line.substring(start, end), line.substring(previousStart, previousEnd))
+                    && !isHttpError(line, start, end)) {
                 masked.append('#');
             } else {
                 masked.append(line, start, end);
@@ -87,6 +95,15 @@ public record ErrorPattern(String id, String text) {
                 || word.endsWith("Error")
                 || (STATUS.matcher(word).matches()
                         && BEFORE_STATUS.matcher(previous).matches());
+    }
+
+    private static boolean isHttpError(String line, int start, int end) {
+        return end - start == 3
+                && HTTP_ERROR.matcher(line).region(start, end).matches()
+                && BEFORE_HTTP_ERROR
+                        .matcher(line)
+                        .region(Math.max(0, start - MAX_CONTEXT_LENGTH), start)
+                        .find();
     }
 
     /** A token is a word, a compound such as a UUID, an address or a class name, or one other character. */

@@ -6,6 +6,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which errors count as the same. */
 class ErrorPatternTest {
@@ -18,10 +19,28 @@ class ErrorPatternTest {
             HTTP 503 for /orders/17                             | HTTP 503 for /orders/#
             exit status 2: line 9                               | exit status 2: line #
             com.aws.S3Exception: denied                         | com.aws.S3Exception: denied
+            no order 404, query returned 17 rows                | no order #, query returned # rows
             KeyError: 'email'                                   | KeyError: 'email'
             """)
     void numbersAndIdsAreMasked(String error, String pattern) {
         assertThat(ErrorPattern.of(error).text()).isEqualTo(pattern);
+    }
+
+    /** Otherwise, deleting the messages that can never succeed also deletes those that only need a retry. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "curl: (22) The requested URL returned error: %d",
+                "unexpected HTTP/1.1 %d",
+                "unexpected HTTP/2 %d",
+                "ApiError(status_code=%d)",
+                "{\"statusCode\":%d}",
+                "billing responded with %d",
+                "billing returned %d"
+            })
+    void httpStatusesTellErrorsApart(String format) {
+        assertThat(ErrorPattern.of(format.replace("%d", "404")))
+                .isNotEqualTo(ErrorPattern.of(format.replace("%d", "503")));
     }
 
     @Test
