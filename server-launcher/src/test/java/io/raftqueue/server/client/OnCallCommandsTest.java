@@ -21,6 +21,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** The commands that answer an operator's questions, and the steps that they advise. */
 @Timeout(120)
@@ -80,6 +82,52 @@ class OnCallCommandsTest {
         assertThat(queue("search orders A-18").code()).isEqualTo(3);
         assertThat(queue("search orders --id=3").code()).isEqualTo(3);
         assertThat(queue("search orders").code()).isEqualTo(2);
+    }
+
+    @Test
+    void textIsFoundAlthoughTheSenderEscapedIt() {
+        // As Python and PHP encode JSON by default.
+        orders.send("{\"name\":\"M\\u00dcller\",\"invoice\":\"2026\\/17\",\"path\":\"C:\\\\new\"}");
+
+        for (String text : List.of("müller", "2026/17", "C:\\new", "M\\u00dcller")) {
+            assertThat(queue("search orders " + text).code()).as(text).isZero();
+        }
+    }
+
+    @Test
+    void errorsAreCountedWhetherOrNotTheBackoffHasEnded() {
+        orders.sendAll(List.of("first", "second"));
+        failForAnHour("database 1 is down");
+        failForAnHour("database 2 is down");
+        assertThat(queue("set orders paused=true").code()).isZero();
+        assertThat(queue("release orders 1").code()).isZero();
+
+        assertThat(queue("errors orders --state=ready,delayed --json").out()).contains("\"count\":2");
+        assertThat(queue("errors orders").err()).contains("--state=ready,delayed");
+        assertThat(queue("errors orders --state=ready,").code()).isNotZero();
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void longStackTracesOfCommandsAreGroupedByTheirError() {
+        orders.sendAll(List.of("customer 1", "customer 22", "customer 333", "stock 4"));
+        String script = "m=$(cat); { echo \"no $m\"; i=0; while [ $i -lt 60 ]; do i=$((i+1));"
+                + " echo \"    at some.Class.method($m)\"; done; } >&2; exit 100";
+        CommandRun work = CommandRun.queue(
+                Map.of("RAFTQUEUE_SERVER", http.address()),
+                "work",
+                "orders",
+                "--until-empty",
+                "--",
+                "sh",
+                "-c",
+                script);
+        assertThat(work.code()).as(work.toString()).isZero();
+
+        assertThat(queue("errors orders --json").lines())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("\"pattern\":\"no customer #\",\"count\":3"),
+                        second -> assertThat(second).contains("\"pattern\":\"no stock #\",\"count\":1"));
     }
 
     @Test

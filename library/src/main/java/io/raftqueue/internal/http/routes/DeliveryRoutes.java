@@ -297,9 +297,13 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         if (raw == null) {
             return EnumSet.complementOf(EnumSet.of(MessageState.DEAD));
         }
+        return EnumSet.of(state(raw));
+    }
+
+    static MessageState state(String raw) {
         for (MessageState state : MessageState.values()) {
             if (name(state).equals(raw)) {
-                return EnumSet.of(state);
+                return state;
             }
         }
         throw Problem.MALFORMED.reject(

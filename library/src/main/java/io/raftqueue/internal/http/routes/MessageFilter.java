@@ -7,6 +7,7 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.monitoring.ErrorPattern;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,8 @@ record MessageFilter(
         @Nullable String header,
         @Nullable String text,
         @Nullable String error) {
+    private static final String ESCAPES = "\"\\/bfnrt";
+    private static final String ESCAPED = "\"\\/\b\f\n\r\t";
 
     static MessageFilter of(Uri uri) {
         String text = uri.parameter("text");
@@ -68,9 +71,42 @@ record MessageFilter(
                 return true;
             }
         }
+        String payload = new String(message.payload().payload(), StandardCharsets.UTF_8);
         return contains(message.key(), text)
                 || contains(status.error(), text)
-                || contains(new String(message.payload().payload(), StandardCharsets.UTF_8), text);
+                || contains(payload, text)
+                || (payload.indexOf('\\') >= 0 && contains(unescape(payload), text));
+    }
+
+    /**
+     * Resolves JSON escapes, because Python, PHP and .NET escape letters such as umlauts by default. It ignores the
+     * content type, which many senders omit, and keeps whatever is not a valid escape.
+     */
+    private static String unescape(String payload) {
+        var plain = new StringBuilder(payload.length());
+        int at = 0;
+        while (at < payload.length()) {
+            char c = payload.charAt(at++);
+            int simple = c == '\\' && at < payload.length() ? ESCAPES.indexOf(payload.charAt(at)) : -1;
+            if (simple >= 0) {
+                plain.append(ESCAPED.charAt(simple));
+                at++;
+            } else if (c == '\\' && isUnicodeEscape(payload, at)) {
+                plain.append((char) HexFormat.fromHexDigits(payload, at + 1, at + 5));
+                at += 5;
+            } else {
+                plain.append(c);
+            }
+        }
+        return plain.toString();
+    }
+
+    private static boolean isUnicodeEscape(String payload, int at) {
+        boolean valid = at + 5 <= payload.length() && payload.charAt(at) == 'u';
+        for (int digit = at + 1; valid && digit < at + 5; digit++) {
+            valid = HexFormat.isHexDigit(payload.charAt(digit));
+        }
+        return valid;
     }
 
     private static boolean contains(@Nullable String value, String text) {

@@ -176,8 +176,15 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                                 "{\"" + verb + "\":" + action.applyAsLong(timed, ids) + scan.progressJson() + "}")));
     }
 
+    /** Accepts a list, because a failed message moves from delayed to ready when its backoff ends. */
     private static Set<MessageState> states(Call call, Set<MessageState> defaults) {
-        return call.uri().parameter("state") == null ? EnumSet.copyOf(defaults) : DeliveryRoutes.states(call);
+        String listed = call.uri().parameter("state");
+        return EnumSet.copyOf(
+                listed == null
+                        ? defaults
+                        : Stream.of(listed.split(",", -1))
+                                .map(DeliveryRoutes::state)
+                                .toList());
     }
 
     private MessageScan scan(Call call, Set<MessageState> states, Duration timeout) {

@@ -36,7 +36,8 @@ public final class ErrorsCommand extends SingleQueueCommand {
     @Option(
             names = "--state",
             paramLabel = "STATE",
-            description = "Count the last errors of ready, leased or delayed messages instead.")
+            description = "Count the last errors of ready, leased or delayed messages instead. Separate several "
+                    + "states with commas.")
     private @Nullable String state;
 
     @Option(names = "--requeue", paramLabel = "ERROR", description = "Requeue the dead letters with this error id.")
@@ -88,7 +89,7 @@ public final class ErrorsCommand extends SingleQueueCommand {
             throw CommandFailure.notFound(
                     state == null
                             ? queue
-                                    + " has no dead letters; --state=delayed shows the errors of messages that await a retry"
+                                    + " has no dead letters; --state=ready,delayed shows the errors of messages that await a retry"
                             : "no " + state + " message of " + queue + " has an error");
         }
         print(new ArrayList<>(groups.values()));

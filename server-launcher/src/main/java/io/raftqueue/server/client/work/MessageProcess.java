@@ -25,6 +25,11 @@ final class MessageProcess {
     /** The length of an error that a node stores. */
     private static final int MAX_ERROR_BYTES = 1_000;
 
+    private static final int MAX_FIRST_LINE_BYTES = 400;
+
+    /** Indented, so that it counts as a stack frame when errors are grouped. */
+    private static final String OMISSION = "\n    ...\n";
+
     private static final int REJECTED = 100;
 
     /** The exit codes that shells and similar launchers use for "not executable" and "not found". */
@@ -39,6 +44,9 @@ final class MessageProcess {
 
     @GuardedBy("this")
     private final byte[] tail = new byte[MAX_ERROR_BYTES];
+
+    @GuardedBy("this")
+    private final ByteArrayOutputStream head = new ByteArrayOutputStream();
 
     @GuardedBy("this")
     private long written;
@@ -177,7 +185,7 @@ final class MessageProcess {
         }
     }
 
-    /** Copies the process's stderr and keeps its tail. */
+    /** Copies the process's stderr and keeps its start and its tail. */
     private void copyStderr() {
         byte[] buffer = new byte[4_096];
         try (InputStream stderr = process.getErrorStream()) {
@@ -192,7 +200,8 @@ final class MessageProcess {
     }
 
     private synchronized void appendToTail(byte[] bytes, int count) {
-        for (int i = Math.max(0, count - MAX_ERROR_BYTES); i < count; i++) {
+        head.write(bytes, 0, Math.min(count, MAX_FIRST_LINE_BYTES - head.size()));
+        for (int i = 0; i < count; i++) {
             tail[(int) (written++ % MAX_ERROR_BYTES)] = bytes[i];
         }
     }
@@ -205,6 +214,16 @@ final class MessageProcess {
         }
         stderrTail.write(tail, 0, next);
         String text = stderrTail.toString(StandardCharsets.UTF_8).strip();
+        String start = head.toString(StandardCharsets.UTF_8).stripLeading();
+        int firstLineEnd = start.indexOf('\n');
+        if (written > MAX_ERROR_BYTES && firstLineEnd > 0) {
+            // Java and Node.js print the error before the stack frames, and Python after them. A partial line would
+            // also split one error into many groups.
+            int cut = text.indexOf('\n', firstLineEnd + OMISSION.length());
+            if (cut >= 0) {
+                return start.substring(0, firstLineEnd) + OMISSION + text.substring(cut + 1);
+            }
+        }
         return text.startsWith("\uFFFD")
                 ? text.replaceFirst("^\uFFFD+", "")
                 : text; // drop a character that the truncation split
