@@ -98,8 +98,8 @@ groups:
         annotations: { summary: "{{ $labels.instance }} keeps restarting. Check its log." }
 
       - alert: QueueCertificateExpires
-        expr: min by (job, instance) (raftqueue_certificate_days_left) < 21
-        annotations: { summary: "The certificate of {{ $labels.instance }} expires in less than three weeks. Renew it." }
+        expr: max by (job, instance) (raftqueue_certificate_expiring) == 1
+        annotations: { summary: "The certificate of {{ $labels.instance }} expires soon. Renew it." }
 
       - alert: QueueMixedReleases
         expr: count by (job) (count by (job, version) (raftqueue_build_info)) > 1

@@ -135,10 +135,9 @@ class ReadAsTest {
     /** The first send is what release 97e8cd0 stored for the request that is then retried. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        "A-1" | text/plain | a=1
         A-1   | text/plain | filter=color, size=L
         A-1   | */*        | a=1
-        "A-1" | image/*    | filter=color, size=L
+        A-1   | image/*    | filter=color, size=L
         """)
     void keyedRetryAcrossAnUpgradeIsADuplicate(String key, String type, String header) throws IOException {
         String[] pair = header.split("=", 2);

@@ -71,7 +71,7 @@ class AlertsTest {
         String expressions = String.join("\n", expressions());
         Set<String> referenced = findAll("\\b((?:raftqueue|process|jvm)_[a-z0-9_]+)", expressions);
         assertThat(referenced).hasSizeGreaterThan(10);
-        referenced.remove("raftqueue_certificate_days_left"); // exported only by nodes with certificates
+        referenced.remove("raftqueue_certificate_expiring"); // exported only by nodes with certificates
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {

@@ -18,7 +18,8 @@ package io.raftqueue.internal.queue;
  * @param reportsRefusedPosition whether a rejected batch send identifies the offending message
  * @param fingerprintsTraceHeaders whether a retried send with different trace headers counts as different content
  * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
- * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes
+ * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes, among the keys of
+ *     earlier levels
  * @param limits identical at all levels
  */
 record Rules(

@@ -94,12 +94,19 @@ final class SendRules {
 
     private IdempotencyKeys.@Nullable Sent findPreviousSend(QueueData queue, MessageBody message, long time) {
         String key = message.key();
-        IdempotencyKeys.Sent previous = key == null ? null : keys.find(queue, key, time);
+        IdempotencyKeys.Sent previous = key == null ? null : keys.find(queue, storedForm(key), time);
         if (key == null || previous != null || !queues.rules().findsQuotedKeys()) {
             return previous;
         }
         // Release 97e8cd0 kept the quotes of the HTTP header as part of the key, and a retry may span the upgrade.
-        return keys.find(queue, '"' + key.replace("\\", "\\\\").replace("\"", "\\\"") + '"', time);
+        String quoted =
+                key.startsWith("\"") ? key : '"' + key.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+        return keys.find(queue, quoted, time);
+    }
+
+    /** Marks new keys that start with a quote, so that only those of earlier levels match their unquoted form. */
+    private String storedForm(String key) {
+        return queues.rules().findsQuotedKeys() && key.startsWith("\"") ? "\n" + key : key;
     }
 
     /** Sends a message unless its key was already used, even earlier in the same command. Returns the message's id. */
@@ -113,9 +120,7 @@ final class SendRules {
         MessageBody message = sending.message();
         String key = message.key();
         Long content = key == null ? null : newKeys.get(key);
-        // A key that was validated as new must not match a quoted form that this command has added since.
-        IdempotencyKeys.Sent previous =
-                key != null && content != null ? keys.find(queue, key, time) : findPreviousSend(queue, message, time);
+        IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
         if (previous != null) {
             return previous.id();
         }
@@ -123,7 +128,7 @@ final class SendRules {
         batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
         queue.add(message, sending.delayMillis(), sending.timeToLiveMillis(), time, queues.rules());
         if (key != null && content != null) {
-            keys.add(queue, key, content, id, time);
+            keys.add(queue, storedForm(key), content, id, time);
         }
         return id;
     }

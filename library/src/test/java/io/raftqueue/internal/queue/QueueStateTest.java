@@ -64,6 +64,27 @@ class QueueStateTest {
                 .isEqualTo(new Outcome.Applied(List.of(new Result.SentEach(List.of(1L, 2L, 2L)))));
     }
 
+    private Outcome sendWithKey(int level, long serial, String key) {
+        var body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, key);
+        var send = new SendingCommand.SendEach("orders", List.of(new SendingCommand.OutgoingMessage(body, -1, -1)));
+        return state.apply(serial, 0, new CommandBatch(level, NODE, 1, serial, List.of(send)), Changes.NONE);
+    }
+
+    private static Outcome sentAs(long id) {
+        return new Outcome.Applied(List.of(new Result.SentEach(List.of(id))));
+    }
+
+    @Test
+    void onlyAQuotedKeyOfAnEarlierLevelMatchesItsUnquotedForm() {
+        assertThat(sendWithKey(CommandCodec.LEVEL_5, 1, "\"old\"")).isEqualTo(sentAs(1));
+
+        assertThat(sendWithKey(CommandCodec.LEVEL_7, 2, "old")).isEqualTo(sentAs(1));
+        assertThat(sendWithKey(CommandCodec.LEVEL_7, 3, "\"old\"")).isEqualTo(sentAs(1));
+        assertThat(sendWithKey(CommandCodec.LEVEL_7, 4, "\"new\"")).isEqualTo(sentAs(2));
+        assertThat(sendWithKey(CommandCodec.LEVEL_7, 5, "new")).isEqualTo(sentAs(3));
+        assertThat(sendWithKey(CommandCodec.LEVEL_7, 6, "\"new\"")).isEqualTo(sentAs(2));
+    }
+
     @Test
     void levelUpgradeKeepsTheState() {
         MessageBody message = new MessageBody(new byte[3], "text/plain", Map.of(), 5, null);
