@@ -351,6 +351,20 @@ class ClientSessionTest {
         assertThat(inTime).isNotDone();
     }
 
+    @Test
+    void idleTimeDoesNotCountAsOverload() {
+        send("before the pause", 60 * SECOND);
+        session.pump(SECOND);
+        applyBatch(1);
+
+        long resumed = 10 * SECOND;
+        for (int i = 0; i < ClientSession.WINDOW; i++) {
+            CompletableFuture<Result> call = send("m" + i, resumed + 5 * SECOND);
+            session.pump(resumed);
+            assertThat(call).isNotDone();
+        }
+    }
+
     /** Time spent without a leader says nothing about the next leader's latency. */
     @Test
     void electionTimeDoesNotCountAsOverload() {

@@ -445,6 +445,10 @@ public final class ClientSession {
                 executor.execute(() -> complete(batch.submissions, results));
             }
         }
+        if (inFlight.isEmpty() && waiting.isEmpty()) {
+            lastCompletedSentAt = 0; // or the time until the next call would count as this batch's latency
+            responseNanos = 0;
+        }
     }
 
     /** Returns the log's range for the bodies of taken messages. */
