@@ -88,6 +88,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     @Override
+    public boolean isAckUrgent() {
+        return (fetched.body() != null && fetched.body().group() != null) || leases.isBounded();
+    }
+
+    @Override
     public @Nullable Attempt<T> lastAttempt() {
         return lastAttempt;
     }

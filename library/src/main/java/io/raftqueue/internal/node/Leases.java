@@ -75,6 +75,11 @@ final class Leases<T> implements WorkSource<T> {
         return queue.decoded(encoded, "it is leased, will be delivered again unless it is settled, and");
     }
 
+    boolean isBounded() {
+        ReplicatedQueueStats.Settings settings = node.settingValues(queue.name());
+        return settings.get(Setting.MAX_MESSAGES) > 0 || settings.get(Setting.MAX_BYTES) > 0;
+    }
+
     @Override
     public String name() {
         return queue.name();

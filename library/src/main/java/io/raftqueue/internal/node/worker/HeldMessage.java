@@ -27,6 +27,9 @@ public interface HeldMessage {
     /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
     boolean hasEnded();
 
+    /** Whether something may be waiting for its ack: the next message of its group, or a sender to a bounded queue. */
+    boolean isAckUrgent();
+
     /** Whether its message becomes a dead letter if this delivery fails. */
     default boolean isLastAttempt(int maxDeliveries) {
         return maxDeliveries > 0 && deliveryCount() >= maxDeliveries;

@@ -21,6 +21,9 @@ import java.util.function.Consumer;
 final class Settlements<M extends HeldMessage> {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /** While messages trickle in, acks are sent this far apart. Otherwise each message would cost a second commit. */
+    private static final long ACK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
     /** One settlement of messages that have the same queue uid. */
     static final class Command<M extends HeldMessage> {
         final List<M> messages;
@@ -45,6 +48,7 @@ final class Settlements<M extends HeldMessage> {
     private final Set<Command<M>> inFlight = new LinkedHashSet<>();
     private final Deque<Command<M>> retries = new ArrayDeque<>();
     private List<M> gatheredAcks = new ArrayList<>();
+    private final Deadline ackInterval = new Deadline();
     private int messages;
     private int releases;
 
@@ -68,11 +72,26 @@ final class Settlements<M extends HeldMessage> {
                 && command.get(0).queueUid() == next.queueUid();
     }
 
+    /**
+     * Submits the gathered acks, unless the last ones were submitted a moment ago and these can wait.
+     *
+     * @param maxHeld the number of acks that may wait
+     */
+    void flushPaced(int maxHeld, long now) {
+        ackInterval.expire(now);
+        if (!ackInterval.isSet()
+                || gatheredAcks.size() > maxHeld
+                || gatheredAcks.stream().anyMatch(HeldMessage::isAckUrgent)) {
+            flush(now);
+        }
+    }
+
     /** Submits the gathered acks. */
     void flush(long now) {
         if (!gatheredAcks.isEmpty()) {
             send(new Command<>(gatheredAcks, Settlement.ack()), now);
             gatheredAcks = new ArrayList<>();
+            ackInterval.setNoLaterThan(now + ACK_INTERVAL_NANOS);
         }
     }
 
@@ -140,6 +159,11 @@ final class Settlements<M extends HeldMessage> {
             count(command, -1);
         }
         return retry;
+    }
+
+    /** Returns the time until acks that {@link #flushPaced} held back are due, or {@code Long.MAX_VALUE}. */
+    long untilFlush(long now) {
+        return gatheredAcks.isEmpty() || isAnyInFlight() ? Long.MAX_VALUE : ackInterval.remaining(now);
     }
 
     /** Returns the time until the next retry, or {@code Long.MAX_VALUE}. */

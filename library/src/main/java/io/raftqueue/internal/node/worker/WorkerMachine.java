@@ -520,7 +520,7 @@ final class WorkerMachine<M extends HeldMessage> {
             requestMessages(now);
         }
         if (state != State.ACTIVE || !settlements.isAnyInFlight()) {
-            settlements.flush(now);
+            flushAcks(now);
         }
         if (state == State.CLOSING
                 && settlements.areAllAbandoned()
@@ -533,6 +533,10 @@ final class WorkerMachine<M extends HeldMessage> {
             emit(new Effect.Terminated<>());
         }
         requestTick(now);
+    }
+
+    private void flushAcks(long now) {
+        settlements.flushPaced(state == State.ACTIVE && supply == Supply.DRAINED ? concurrency / 2 : 0, now);
     }
 
     private void requestThread(long now) {
@@ -592,7 +596,7 @@ final class WorkerMachine<M extends HeldMessage> {
         for (int max = nextRequestSize(wanted, forSlots, window);
                 max > 0;
                 max = nextRequestSize(wanted, forSlots, window)) {
-            settlements.flush(now); // an ack travels with the lease, and may unblock the next message of its group
+            flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             var request = new LeaseRequest(max, buffer.fillRemaining(now), max > forSlots, now);
             requests.add(request);
             emit(new Effect.Lease<>(request));
@@ -641,6 +645,7 @@ final class WorkerMachine<M extends HeldMessage> {
             leaseCheck.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
+        delay = Math.min(delay, settlements.untilFlush(now));
         delay = Math.min(delay, Math.min(leaseBackoff.remaining(now), startBackoff.remaining(now)));
         delay = Math.min(delay, Math.min(renewalBackoff.remaining(now), cancellation.remaining(now)));
         delay = Math.min(delay, Math.min(leaseCheck.remaining(now), prefetchCheck.remaining(now)));

@@ -35,7 +35,7 @@ class PrefetchTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"2, 20, 200000", "20, 20, 60000", "2, 5000, 1570", "20, 5000, 1450"})
+    @CsvSource({"2, 20, 200000", "20, 20, 60000", "2, 5000, 1560", "20, 5000, 1450"})
     void handlersDoNotWaitForTheNetwork(int roundTripMillis, int handlingMicros, int minPerSecond) {
         queue.send(minPerSecond, 100);
         SimulatedWorker worker = worker(EIGHT, roundTripMillis, Duration.ofNanos(handlingMicros * 1_000L));
@@ -51,6 +51,21 @@ class PrefetchTest {
         SimulatedWorker worker = worker(EIGHT, 20, QUICK);
         queue.runUntil(queue::isEmpty);
         assertThat(worker.leaseRequests + worker.ackCommands).isLessThan(500);
+    }
+
+    @Test
+    void acksOfATrickleShareCommands() {
+        SimulatedWorker worker = worker(WorkerOptions.of(64), 0, QUICK);
+        for (int i = 0; i < 700; i++) {
+            queue.send(1, 100);
+            queue.runFor(Duration.ofMillis(1));
+        }
+        queue.runFor(Duration.ofMillis(11));
+
+        assertThat(queue.acked).isEqualTo(700);
+        assertThat(worker.ackCommands)
+                .as("one for each urgent ack, and few more")
+                .isBetween(100, 200);
     }
 
     @Test

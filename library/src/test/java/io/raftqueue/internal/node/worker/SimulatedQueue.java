@@ -94,6 +94,11 @@ final class SimulatedQueue {
         }
 
         @Override
+        public boolean isAckUrgent() {
+            return stored.id % 7 == 0;
+        }
+
+        @Override
         public boolean hasEnded() {
             return ended;
         }
