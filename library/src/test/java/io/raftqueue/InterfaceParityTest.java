@@ -46,7 +46,7 @@ class InterfaceParityTest {
             "part of the status",
             List.of("RaftNode.id"),
             "exposed by GET /metrics, through Metric",
-            List.of("QueueStats.putBack", "QueueStats.failed", "QueueStats.leasesRefused"),
+            List.of("QueueStats.putBack"),
             "part of the lease response",
             List.of("Delivery.id", "Delivery.message", "Delivery.leaseRemaining", "Delivery.close"));
 

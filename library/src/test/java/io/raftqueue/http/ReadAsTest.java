@@ -171,6 +171,16 @@ class ReadAsTest {
     }
 
     @Test
+    void listingThatIsCutSaysWhereToContinue() throws IOException {
+        request("POST /queues/q/messages:batch", List.of(), "[1,2,3]");
+
+        assertThat(request("GET /queues/q/messages?limit=2", List.of(), "").header("Next-From"))
+                .isEqualTo("3");
+        assertThat(request("GET /queues/q/messages?limit=3", List.of(), "").header("Next-From"))
+                .isNull();
+    }
+
+    @Test
     void batchErrorReportsPosition() throws IOException {
         assertThat(request("POST /queues/q/messages:batch", List.of(), "[{\"id\":1},\n{\"id\":2,}]")
                         .text())

@@ -235,7 +235,14 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             }
             Response response = DeliveryRoutes.browseResponse(messages, mode, call.responseMemory());
             call.responseMemory().shrinkTo(response.length());
-            return response;
+            List<MessageStatus<EncodedMessage>> next = messages.isEmpty()
+                    ? List.of()
+                    : timed.inspect(
+                            states, messages.get(messages.size() - 1).message().id() + 1, 1);
+            return next.isEmpty()
+                    ? response
+                    : response.with(
+                            "Next-From", Long.toString(next.get(0).message().id()));
         });
     }
 

@@ -52,6 +52,16 @@ class HealthIssuesTest {
     }
 
     @Test
+    void refusedLeasesAreReportedBeforeTheirDeadLetters() {
+        var stopped = new QueueStats(
+                "orders", 5, 0, 0, 0, 9, 5, 0, 0, 14, 0, 0, 0, 9, 0, 0, 0, 0, QueueSettings.DEFAULTS, 9, true);
+
+        assertThat(ofQueues(Duration.ZERO, stopped).get(0))
+                .startsWith("Leases are refused on")
+                .contains("orders", "9 dead letters");
+    }
+
+    @Test
     void unreachableMemberIsReported() {
         assertThat(ofNodes("node01", false, "")).contains("node02 is unreachable: one more failure stops the queue");
         assertThat(ofNodes("node01", true, "")).noneMatch(description -> description.contains("node02"));
