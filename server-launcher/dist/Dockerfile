@@ -13,8 +13,9 @@
 #     -e RAFTQUEUE_ID=node02 -e RAFTQUEUE_PADDR=node01:3000 -e RAFTQUEUE_RADDR=node02:3001 raftqueue
 #   docker cp node01:/config/certs/ca.pem . && curl --cacert ca.pem https://localhost:3000/readyz
 #
-# "docker start node01" restarts a stopped node. To upgrade, run "docker rm node01" and repeat its docker run command: the
-# data is in the volume. On several machines, give each node its own file from certs/, and all of them the same access.txt.
+# "docker start node01" restarts a stopped node. To upgrade, run "docker stop node01 && docker rm node01" and repeat its
+# docker run command: the data is in the volume.
+# On several machines, give each node its own file from certs/, and all of them the same access.txt.
 FROM eclipse-temurin:21-jre
 
 RUN useradd --system --uid 10001 raftqueue && install -d -o raftqueue -m 0700 /data /config
