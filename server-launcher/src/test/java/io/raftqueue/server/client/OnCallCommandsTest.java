@@ -203,6 +203,33 @@ class OnCallCommandsTest {
     }
 
     @Test
+    void statusDoesNotAdviseReleasingAReadyBlocker() {
+        orders.send("first", SendOptions.none().group("anna"));
+        orders.send("second", SendOptions.none().group("anna"));
+        failForAnHour("no address");
+        assertThat(orders.release(1)).isTrue();
+
+        String problem = awaitProblem("In orders: group anna waits for message 1: no address. It is ready");
+
+        assertThat(problem).contains("workers are running").doesNotContain("queue release");
+        follow(problem, "remove");
+        assertThat(orders.leaseAsync(TIMEOUT).join().payload()).isEqualTo("second");
+    }
+
+    @Test
+    void statusAdvisesResumingAFailingQueueThatIsPaused() {
+        for (int i = 0; i < 3; i++) {
+            orders.send("order");
+            failForAnHour("down");
+        }
+        orders.configure(settings -> settings.paused(true));
+
+        follow(await().atMost(TIMEOUT).until(this::firstProblem, line -> line.contains("Then resume")), "set");
+
+        assertThat(node.queueStats("orders").settings().paused()).isFalse();
+    }
+
+    @Test
     void statusLeadsFromDeadLettersToTheirErrors() {
         deadLetter("boom");
         follow(awaitProblem("1 dead letter in orders. "), "errors");

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.MessageState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,7 +17,7 @@ record Diagnosis(@Nullable Blocker blocker, @Nullable Failures failures) {
      *
      * @param cause its last error, or else what it is waiting for
      */
-    record Blocker(String group, long id, boolean leased, String cause) {}
+    record Blocker(String group, long id, MessageState state, String cause) {}
 
     /**
      * Deliveries that fail.

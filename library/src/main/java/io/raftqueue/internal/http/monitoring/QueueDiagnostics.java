@@ -171,11 +171,7 @@ public final class QueueDiagnostics {
             for (Sampled message : sample(queue, Set.of(MessageState.values()), blocker.getKey(), 1)) {
                 String cause = cause(message, Duration.ofNanos(now - blocker.getValue()));
                 if (message.id() == blocker.getKey() && message.state() != MessageState.DEAD && cause != null) {
-                    return new Diagnosis.Blocker(
-                            String.valueOf(message.group()),
-                            message.id(),
-                            message.state() == MessageState.LEASED,
-                            cause);
+                    return new Diagnosis.Blocker(String.valueOf(message.group()), message.id(), message.state(), cause);
                 }
             }
         }

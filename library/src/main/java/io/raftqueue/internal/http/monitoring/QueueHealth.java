@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.MessageState;
 import io.raftqueue.QueueStats;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -113,6 +114,10 @@ final class QueueHealth {
     }
 
     private static HealthIssue failing(QueueStats queue, Diagnosis.Failures failures) {
+        String nextStep = queue.settings().paused()
+                ? "Then resume the queue (\"queue set " + queue.name() + " paused=false\")."
+                : "Until then, pause the queue (\"queue set " + queue.name()
+                        + " paused=true\"), so that they do not become dead letters.";
         return new HealthIssue(
                 "deliveries-fail",
                 true,
@@ -120,22 +125,25 @@ final class QueueHealth {
                         + (failures.error() == null
                                 ? "leases expire, or the consumers nack or reject them"
                                 : failures.error()),
-                "Fix the consumers or what they depend on; failed messages are retried. Until then, pause the queue (\"queue set "
-                        + queue.name() + " paused=true\"), so that they do not become dead letters.",
+                "Fix the consumers or what they depend on; failed messages are retried. " + nextStep,
                 List.of(queue.name()),
                 0);
     }
 
     private static HealthIssue blocked(QueueStats queue, Diagnosis.Blocker blocker) {
         String arguments = queue.name() + " " + blocker.id();
+        boolean leased = blocker.state() == MessageState.LEASED;
+        String retry = blocker.state() == MessageState.READY
+                ? "It is ready for a retry: check that the workers are running and the queue is not paused"
+                : "Fix the cause and " + (leased ? "end its lease" : "make it ready") + " (\"queue release " + arguments
+                        + "\")";
         return new HealthIssue(
                 "group-blocked",
                 false,
                 "In " + queue.name() + ": group " + blocker.group() + " waits for message " + blocker.id() + ": "
                         + blocker.cause(),
-                "Fix the cause and " + (blocker.leased() ? "end its lease" : "make it ready") + " (\"queue release "
-                        + arguments + "\"), or delete it" + (blocker.leased() ? " once it is not leased" : "")
-                        + " (\"queue remove " + arguments + "\").",
+                retry + ", or delete it" + (leased ? " once it is not leased" : "") + " (\"queue remove " + arguments
+                        + "\").",
                 List.of(queue.name()),
                 blocker.id());
     }
