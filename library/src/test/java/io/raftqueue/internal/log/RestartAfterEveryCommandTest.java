@@ -172,7 +172,7 @@ class RestartAfterEveryCommandTest {
             String queue = "q" + random.nextInt(3);
             ReplicatedQueueStats stats = state.stats(queue);
             long uid = stats == null ? 1 : stats.uid();
-            return switch (random.nextInt(40)) {
+            return switch (random.nextInt(43)) {
                 case 0 -> random.nextInt(3) == 0 ? new Command.DeleteQueue(queue) : new Command.Purge(queue);
                 case 1 -> new DeliveryCommand.PurgeDead(queue);
                 case 2 ->
@@ -217,6 +217,8 @@ class RestartAfterEveryCommandTest {
                                     .limit(1 + random.nextInt(4))
                                     .toList());
                 case 36, 37 -> new Command.SendAll(queue, List.of(message(), message(), message()));
+                case 38, 39 -> new DeliveryCommand.RequeueEdited(queue, anyId(queue), message());
+                case 40 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
                 default -> new Command.Send(queue, message());
             };
         }

@@ -129,6 +129,7 @@ class LeasesTest {
     @Test
     @Tag("slow")
     void partialDeadLetterChangeReportsItsCount() {
+        mode.assumeDirect("behind a proxy, the rejected second command may still be applied");
         queue.configure(settings -> settings.timeToLive(Duration.ofSeconds(1)).keepExpired(true));
         queue.sendAll(Collections.nCopies(21_000, ""));
         while (queue.deadLetters().size() < 21_000) {
