@@ -78,6 +78,7 @@
     <!-- -Djgroups.version=5.5.7 works too; .ci/run tries it. -->
     <jgroups.version>5.4.13</jgroups.version>
     <jackson.version>2.22.4</jackson.version>
+    <jackson3.version>3.1.8</jackson3.version>
     <slf4j.version>2.0.20</slf4j.version>
     <undertow.version>2.4.4.Final</undertow.version>
     <h2.version>2.4.240</h2.version>
@@ -136,6 +137,11 @@
         <groupId>com.fasterxml.jackson.datatype</groupId>
         <artifactId>jackson-datatype-jsr310</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson3.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

@@ -192,6 +192,12 @@
           <artifactId>jackson-datatype-jsr310</artifactId>
           <scope>test</scope>
         </dependency>
+        <!-- Only to test that JsonCodec refuses its types and annotations. -->
+        <dependency>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>

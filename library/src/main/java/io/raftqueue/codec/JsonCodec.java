@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <p>An {@code OffsetDateTime} keeps its offset. A {@code ZonedDateTime} is written with its offset but without its
  * zone id, so that other languages can parse it.
  *
+ * <p>This codec uses Jackson 2. A payload with a type or an annotation of Jackson 3 ({@code tools.jackson}) cannot be
+ * encoded or decoded; use {@link PayloadCodec#of} with a Jackson 3 mapper.
+ *
  * @param <T> the payload type
  */
 public final class JsonCodec<T> implements PayloadCodec<T> {
@@ -37,14 +41,15 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
     private final JsonWriters writers;
     private final ObjectReader reader;
 
-    private JsonCodec(ObjectMapper mapper, JavaType type) {
+    private JsonCodec(ObjectMapper mapper, Type payloadType) {
+        JavaType type = mapper.constructType(payloadType);
         this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
         this.writers = new JsonWriters(mapper, type, this::read);
     }
 
     /** Returns a codec for a class, using the default mapper. */
     public static <T> JsonCodec<T> of(Class<T> type) {
-        return of(type, defaultMapper(type.getClassLoader()));
+        return new JsonCodec<>(defaultMapper(type.getClassLoader()), type);
     }
 
     /**
@@ -52,19 +57,19 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
      * mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type) {
-        return of(type, defaultMapper(type.getClass().getClassLoader()));
+        return new JsonCodec<>(defaultMapper(type.getClass().getClassLoader()), type.getType());
     }
 
     /** Returns a codec for a class, using the given mapper, which must not be reconfigured afterwards. */
     public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(mapper, mapper.constructType(type));
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type);
     }
 
     /**
      * Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}, using the given mapper.
      */
     public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
-        return new JsonCodec<>(mapper, mapper.constructType(type));
+        return new JsonCodec<>(Jackson3Guard.guard(mapper), type.getType());
     }
 
     private static ObjectMapper defaultMapper(@Nullable ClassLoader loader) {
@@ -77,6 +82,7 @@ public final class JsonCodec<T> implements PayloadCodec<T> {
         return JsonMapper.builder(
                         JsonFactory.builder().streamReadConstraints(constraints).build())
                 .addModules(ObjectMapper.findModules(context != null ? context : loader))
+                .addModule(Jackson3Guard.module())
                 .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
                 .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)

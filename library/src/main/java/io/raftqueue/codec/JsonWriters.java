@@ -87,7 +87,7 @@ final class JsonWriters {
     /** @param problem why the payload could not be written or read back; null when it could */
     private record Trial(boolean written, @Nullable String problem) {}
 
-    private Trial trial(ObjectWriter writer, Object value) {
+    private Trial trial(ObjectWriter writer, Object value) throws IOException {
         boolean written = false;
         try {
             byte[] json = writer.writeValueAsBytes(value);
@@ -99,6 +99,9 @@ final class JsonWriters {
         } catch (IOException
                 | RuntimeException
                 | Error e) { // a send must not fail because the sender cannot deserialize it
+            if (!written && Jackson3Guard.isRefusal(e)) {
+                throw e; // falling back to the declared type would drop the content
+            }
             String message = String.valueOf(e.getMessage());
             return new Trial(written, message.lines().findFirst().orElse(message));
         }

@@ -15,6 +15,37 @@ public interface PayloadCodec<T> {
 
     T decode(EncodedMessage message) throws Exception;
 
+    /**
+     * Serializes a payload; see {@link #of}.
+     *
+     * @since 0.3.0
+     */
+    @FunctionalInterface
+    interface Encoder<T> {
+        byte[] encode(T value) throws Exception;
+    }
+
+    /**
+     * Deserializes a payload; see {@link #of}.
+     *
+     * @since 0.3.0
+     */
+    @FunctionalInterface
+    interface Decoder<T> {
+        T decode(byte[] bytes) throws Exception;
+    }
+
+    /**
+     * Returns a codec of two functions, for a serializer such as Jackson 3, Gson or Protocol Buffers:
+     * {@code PayloadCodec.of("application/x-protobuf", Order::toByteArray, Order::parseFrom)}. It sends the given content
+     * type and decodes any.
+     *
+     * @since 0.3.0
+     */
+    static <T> PayloadCodec<T> of(String contentType, Encoder<? super T> encoder, Decoder<? extends T> decoder) {
+        return new FunctionCodec<>(contentType, encoder, decoder);
+    }
+
     /** Returns a codec for JSON ({@code application/json}), using Jackson. See {@link JsonCodec}. */
     static <T> PayloadCodec<T> json(Class<T> type) {
         return JsonCodec.of(type);
