@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.access.AccessKey;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Spec;
 /** Creates a client token. */
 @Command(
         name = "token",
-        customSynopsis = "queue token NAME ROLES [QUEUES] [rate=100/s] [-access=FILE]",
+        customSynopsis = "queue token NAME ROLES [QUEUES] [rate=100/s] [--sqs] [-access=FILE]",
         description = "Create a client token, print it once, and add its hash to the access file.",
         footer = {
             "",
@@ -35,6 +36,12 @@ final class TokenCommand implements Callable<Integer> {
             paramLabel = "FILE",
             description = "The nodes' access file. Default: " + Settings.DEFAULT_ACCESS + ".")
     private String access = Settings.DEFAULT_ACCESS;
+
+    @Option(
+            names = {"-sqs", "--sqs"},
+            description =
+                    "Print the token as credentials for an SQS client: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.")
+    private boolean sqs;
 
     @Parameters(index = "0", paramLabel = "NAME", description = "Client name, as shown in the audit log.")
     private String name = "";
@@ -80,7 +87,12 @@ final class TokenCommand implements Callable<Integer> {
         }
         try {
             String token = AccessFile.addToken(Path.of(access), name, List.of(words));
-            command.getOut().println(token);
+            if (sqs) {
+                command.getOut().println("AWS_ACCESS_KEY_ID=" + AccessKey.of(token));
+                command.getOut().println("AWS_SECRET_ACCESS_KEY=" + token);
+            } else {
+                command.getOut().println(token);
+            }
             command.getOut().flush();
             command.getErr()
                     .println("Created a token for " + name + " (" + words + "). It is shown only once; " + access

@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.PrintWriter;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +56,19 @@ class TokenCommandTest {
         assertThat(err.toString()).doesNotContain(token);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file())))
                 .isEqualTo("rw-------");
+    }
+
+    @Test
+    void sqsPrintsBothCredentialsAndTheFileHasNeither() throws Exception {
+        assertThat(token("shop", "send", "orders", "--sqs")).isZero();
+
+        var printed = new Properties();
+        printed.load(new StringReader(out.toString()));
+        assertThat(printed).containsOnlyKeys("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY");
+        String key = printed.getProperty("AWS_ACCESS_KEY_ID");
+        String secret = printed.getProperty("AWS_SECRET_ACCESS_KEY");
+        assertThat(AccessFile.read(file()).tokenOf(key)).isEqualTo(secret);
+        assertThat(Files.readString(file()) + err).doesNotContain(key, secret);
     }
 
     @Test

@@ -27,6 +27,9 @@ public final class AccessList implements RefusedMembers {
     /** Keyed by a prefix of the hash, so that the rest can be compared in constant time. */
     private final Map<String, List<Client>> clients = new HashMap<>();
 
+    /** The hashes of the tokens, keyed by the start of their {@linkplain AccessKey access keys}. */
+    private final Map<String, String> hashesByKeyName = new HashMap<>();
+
     private final Set<String> refused = new HashSet<>();
 
     /** The refused names that are not exactly those of clients. They match in any case, or a typo would lock out nobody. */
@@ -76,6 +79,7 @@ public final class AccessList implements RefusedMembers {
             if (!refuses(name)) {
                 clients.computeIfAbsent(hashPrefix(hash), key -> new ArrayList<>())
                         .add(new Client(name, List.copyOf(lines), rates.getOrDefault(name, 0L)));
+                hashesByKeyName.put(AccessKey.nameOfHash(hash), hash);
             }
         });
         size = byHash.size();
@@ -128,6 +132,17 @@ public final class AccessList implements RefusedMembers {
     /** Returns the client with this token, or null if there is none. */
     public @Nullable Client client(String token) {
         return byHash(Token.hash(token));
+    }
+
+    /** Returns the token that this {@linkplain AccessKey access key} carries, or null if it is not in the list. */
+    public @Nullable String tokenOf(String accessKey) {
+        String name = AccessKey.nameOfKey(accessKey);
+        String hash = name == null ? null : hashesByKeyName.get(name);
+        if (hash == null) {
+            return null;
+        }
+        String token = AccessKey.unmask(accessKey, hash);
+        return MessageDigest.isEqual(ascii(Token.hash(token)), ascii(hash)) ? token : null;
     }
 
     /** Looks up a client of another list in this one. Returns null if its token was removed. */

@@ -21,9 +21,9 @@ public final class Audit {
         LOG.info("{} from {}: {}", escaped(actor), escaped(from), escaped(action));
     }
 
-    /** Redacts tokens and escapes the text to one line of ASCII, to prevent log injection. */
+    /** Redacts tokens and access keys, and escapes the text to one line of ASCII, to prevent log injection. */
     static String escaped(String raw) {
-        String text = Token.redact(raw);
+        String text = AccessKey.redact(Token.redact(raw));
         var escaped = new StringBuilder();
         for (int i = 0; i < Math.min(text.length(), MAX_LENGTH); i++) {
             char c = text.charAt(i);

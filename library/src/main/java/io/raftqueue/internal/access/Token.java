@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  */
 public final class Token {
     private static final String PREFIX = "rq_";
-    private static final int RANDOM_BYTES = 32;
+    static final int RANDOM_BYTES = 32;
     private static final Pattern IN_TEXT = Pattern.compile(PREFIX + "[A-Za-z0-9_-]{30,}");
 
     private Token() {}
@@ -23,7 +23,15 @@ public final class Token {
     public static String create() {
         var random = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(random);
-        return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(random);
+        return of(random);
+    }
+
+    static String of(byte[] randomBytes) {
+        return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(randomBytes);
+    }
+
+    static byte[] randomBytes(String token) {
+        return Base64.getUrlDecoder().decode(token.substring(PREFIX.length()));
     }
 
     /** Redacts tokens, which users sometimes put into URLs and names. */
