@@ -44,7 +44,7 @@ class ArchitectureTest {
         return Stream.of(
                 rule("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
                 rule(INTERNAL + "text.."),
-                rule(INTERNAL + "access..", INTERNAL + "text..", "org.slf4j.."),
+                rule(INTERNAL + "access..", INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
                 rule(
                         INTERNAL + "tls..",
                         API,
@@ -282,6 +282,18 @@ class ArchitectureTest {
                         "io.undertow..",
                         "org.xnio..",
                         "org.slf4j.."),
+                rule(
+                        HTTP + ".sqs..",
+                        API,
+                        HTTP,
+                        HTTP + ".auth..",
+                        HTTP + ".json..",
+                        HTTP + ".server..",
+                        INTERNAL + "access..",
+                        INTERNAL + "queue..",
+                        INTERNAL + "spi..",
+                        INTERNAL + "text..",
+                        "com.fasterxml.jackson.."),
                 rule(
                         HTTP + ".routes..",
                         API,

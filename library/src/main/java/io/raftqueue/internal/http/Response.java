@@ -64,7 +64,11 @@ public record Response(
 
     /** Returns a response with this JSON, without adding an LF. */
     public static Response json(ResponseBuffer body) {
-        return new Response(200, JSON, body.chunks(), Map.of(), null, NO_OP, null);
+        return of(200, JSON, body, Map.of());
+    }
+
+    public static Response of(int status, String contentType, ResponseBuffer body, Map<String, String> headers) {
+        return new Response(status, contentType, body.chunks(), headers, null, NO_OP, null);
     }
 
     public long length() {

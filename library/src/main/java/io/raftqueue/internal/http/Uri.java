@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http;
 
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -133,6 +134,19 @@ public record Uri(List<String> path, List<Parameter> query) {
                     name + " is " + abbreviate(raw) + ": a message id must be a positive whole number");
         }
         return Long.parseLong(raw);
+    }
+
+    /** Validates a queue name from a client, and rejects names that cannot appear in a path. */
+    public static String queueName(String name) {
+        if (name.equals(".") || name.equals("..")) {
+            throw Problem.MALFORMED.reject("queue name " + abbreviate(name)
+                    + " is not usable: clients and proxies treat it as a relative path");
+        }
+        try {
+            return Name.checked("queue name", name);
+        } catch (IllegalArgumentException e) {
+            throw Problem.MALFORMED.reject(String.valueOf(e.getMessage()));
+        }
     }
 
     public boolean flag(String name) {

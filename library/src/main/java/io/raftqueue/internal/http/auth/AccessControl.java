@@ -87,8 +87,13 @@ public final class AccessControl {
                 : List.of("Basic realm=\"RaftQueue, with the token as password\", charset=\"UTF-8\"", "Bearer");
     }
 
-    /** Identifies the principal of a request. */
-    public void authenticate(AuthContext call) {
+    /**
+     * Identifies the principal of a request.
+     *
+     * @param signature null if the request carries a bearer token; otherwise the principal is provisional until
+     *     {@link #verify}
+     */
+    public void authenticate(AuthContext call, @Nullable RequestSignature signature) {
         if (tls != null && !call.isSecure()) {
             if (!prefers()) {
                 call.principal(new Principal(null, false, ""));
@@ -102,7 +107,7 @@ public final class AccessControl {
         AccessList list = access.list();
         String authorization = call.header("Authorization");
         String token = authorization == null ? null : token(authorization.strip());
-        Client client = token == null ? null : list.client(token);
+        Client client = signature != null ? signature.identify(call, list) : token == null ? null : list.client(token);
         call.principal(new Principal(
                 client,
                 prefers(),
@@ -116,23 +121,40 @@ public final class AccessControl {
         }
     }
 
+    /** Rejects a signed request if its headers name no client. */
+    public void checkIdentified(AuthContext call, RequestSignature signature) {
+        if (call.principal().isUnauthenticated()) {
+            throw audited(signature.rejection(), call);
+        }
+    }
+
+    /** Rejects a signed request if the signature does not cover it. Call before {@link #authorize}. */
+    public void verify(AuthContext call, RequestSignature signature, byte[] body) {
+        if (call.principal().client() != null && !signature.covers(call, body)) {
+            authenticated.remove(call);
+            call.principal(new Principal(null, prefers(), ""));
+            if (!prefers()) {
+                throw audited(signature.rejection(), call);
+            }
+        }
+    }
+
     /** Rejects the request with 400 if TLS is required and was not used. */
-    public void checkSecure(AuthContext call, HttpServerExchange exchange) {
+    public void checkSecure(AuthContext call, boolean signed) {
         if (tls != null && !tls.allowsPlaintext() && !call.isSecure()) {
             String host = call.header("Host");
             throw audited(
                     Problem.USE_HTTPS.reject("nothing was done: begin the address with https://"
                             + (host == null ? "" : ", as in https://" + host)
-                            + (call.header("Authorization") == null
+                            + (call.header("Authorization") == null || signed
                                     ? ""
                                     : "; the token of this request was sent unencrypted, so create " + "a new one")),
-                    call,
-                    exchange);
+                    call);
         }
     }
 
     /** Rejects the request with 401, 403 or 429 if the client may not make it. */
-    public void authorize(AuthContext call, Permission permission, HttpServerExchange exchange) {
+    public void authorize(AuthContext call, Permission permission) {
         if (access != null && prefers() && !call.principal().satisfies(permission, call.uri())) {
             tokenless.increment();
         }
@@ -145,18 +167,18 @@ public final class AccessControl {
                 rates.check(client);
             }
         } catch (Problem.Rejection rejection) {
-            throw audited(rejection, call, exchange);
+            throw audited(rejection, call);
         }
     }
 
-    private Problem.Rejection audited(Problem.Rejection rejection, AuthContext call, HttpServerExchange exchange) {
-        if (rejectionLog.tryAcquire(address(exchange))) {
+    /** Writes a rejection to the audit log, and returns it. */
+    public Problem.Rejection audited(Problem.Rejection rejection, AuthContext call) {
+        if (rejectionLog.tryAcquire(call.peer())) {
             Audit.log(
                     call.principal().name(),
-                    address(exchange),
+                    call.peer(),
                     // Omit the query, which may contain an error text and thus part of a message.
-                    "refused with " + rejection.response().status() + ": " + exchange.getRequestMethod() + " "
-                            + exchange.getRequestPath());
+                    "refused with " + rejection.response().status() + ": " + call.summary());
         }
         return rejection;
     }
@@ -252,14 +274,14 @@ public final class AccessControl {
     }
 
     /** Writes an admin request to the audit log. */
-    public void audit(AuthContext call, HttpServerExchange exchange, Response response) {
+    public void audit(AuthContext call, Response response) {
         int status = response.status();
         if (access != null && call.permission().role() == ClientRole.ADMIN) {
             byte[] body = call.body();
             boolean logsBody =
                     body.length > 0 && status < 300 && !call.permission().hasPayload();
             String suffix = logsBody ? " " + new String(body, StandardCharsets.UTF_8) : "";
-            Audit.log(call.principal().name(), address(exchange), request(exchange) + " " + status + suffix);
+            Audit.log(call.principal().name(), call.peer(), request(call) + " " + status + suffix);
         }
     }
 
@@ -270,9 +292,9 @@ public final class AccessControl {
         }
     }
 
-    private static String request(HttpServerExchange exchange) {
-        String query = exchange.getQueryString();
-        return exchange.getRequestMethod() + " " + exchange.getRequestPath() + (query.isEmpty() ? "" : "?" + query);
+    private static String request(AuthContext call) {
+        String query = call.rawQuery();
+        return call.summary() + (query.isEmpty() ? "" : "?" + query);
     }
 
     public static String address(HttpServerExchange exchange) {

@@ -88,7 +88,8 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
         }
     }
 
-    private Problem.Rejection forbidden(ClientRole role, String queue) {
+    /** Returns the rejection for a caller that lacks this role. */
+    public Problem.Rejection forbidden(ClientRole role, String queue) {
         return Problem.NOT_ALLOWED.reject("this needs role " + role.word() + " for " + queue + ", and client " + name()
                 + " has only: " + (client == null ? "nothing" : client.allowed())
                 + "; to grant it, edit the client's line in the access file");

@@ -5,16 +5,13 @@ import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.raftqueue.ClosedException;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.NodeFailedException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueException;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -27,6 +24,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.ConsumerName;
@@ -39,7 +37,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -95,34 +92,10 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
 
     private static CompletableFuture<?> release(
             Call call, RaftQueue<EncodedMessage> queue, List<Delivery<EncodedMessage>> leased) {
-        var released = new CompletableFuture<List<String>>();
         List<String> receipts = leased.stream().map(Delivery::receipt).toList();
-        if (receipts.isEmpty()) {
-            released.complete(receipts);
-        } else {
-            release(call, queue, receipts, released);
-        }
-        return released;
-    }
-
-    /** Retries transient failures: a full disk or an overload may clear long before the leases expire. */
-    private static void release(
-            Call call, RaftQueue<EncodedMessage> queue, List<String> receipts, CompletableFuture<List<String>> done) {
-        var unused = queue.settleAsync(receipts, Settlement.release()).whenComplete((stale, failure) -> {
-            if (failure == null) {
-                done.complete(stale);
-            } else if (isTransient(failure instanceof CompletionException ? failure.getCause() : failure)) {
-                call.runLater(() -> release(call, queue, receipts, done));
-            } else {
-                done.completeExceptionally(failure);
-            }
-        });
-    }
-
-    private static boolean isTransient(@Nullable Throwable failure) {
-        return failure instanceof RaftQueueException queueException
-                && queueException.retry() != RaftQueueException.Retry.USELESS
-                && !(queueException instanceof ClosedException || queueException instanceof NodeFailedException);
+        return receipts.isEmpty()
+                ? CompletableFuture.completedFuture(receipts)
+                : GiveBack.retrying(call, () -> queue.settleAsync(receipts, Settlement.release()));
     }
 
     /**
@@ -163,7 +136,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                 .ackAsync(receipt, sends -> {
                     for (SendJson.Outgoing item : outgoing) {
                         sends.send(
-                                node.queue(QueueRoutes.validateName(String.valueOf(item.queue())), PayloadCodec.raw()),
+                                node.queue(Uri.queueName(String.valueOf(item.queue())), PayloadCodec.raw()),
                                 item.message(),
                                 item.options());
                     }

@@ -29,7 +29,6 @@ import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.Causes;
-import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
@@ -55,9 +54,6 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     private static final int BATCH_BYTES = 16 << 20;
     private static final int MAX_MESSAGES = 100;
 
-    /** The maximum total payload bytes of a response, unless it has only one message. */
-    static final long MAX_RESPONSE_BYTES = 4 << 20;
-
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
         routes.read("/queues/{}", Permission.onQueueInPath(BROWSE), this::show);
@@ -79,20 +75,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     static String name(Call call) {
-        return validateName(call.uri().path().get(1));
-    }
-
-    /** Validates a queue name from a client, and rejects names that cannot appear in a path. */
-    static String validateName(String name) {
-        if (name.equals(".") || name.equals("..")) {
-            throw Problem.MALFORMED.reject("queue name " + Uri.abbreviate(name)
-                    + " is not usable: clients and proxies treat it as a relative path");
-        }
-        try {
-            return Name.checked("queue name", name);
-        } catch (IllegalArgumentException e) {
-            throw Problem.MALFORMED.reject(String.valueOf(e.getMessage()));
-        }
+        return Uri.queueName(call.uri().path().get(1));
     }
 
     RaftQueue<EncodedMessage> queue(Call call, Duration timeout) {
@@ -259,7 +242,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             }
             int size = next.get(0).message().payload().payload().length;
             bytes += size;
-            if (!messages.isEmpty() && bytes > MAX_RESPONSE_BYTES) {
+            if (!messages.isEmpty() && bytes > ResponseMemory.MAX_PAYLOAD_BYTES) {
                 break;
             }
             memory.take(size);

@@ -46,12 +46,9 @@ final class Receiver<B> {
     /** Short, so that the server shuts down quickly even without a leader. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Messages are retained alongside the response, because they may have to be returned. */
-    private static final int COPIES = 2;
-
     private final ResponseMemory memory;
     private final int max;
-    private final LongSupplier estimatedBytes;
+    private final LongSupplier averageBytes;
     private final Fetcher<B> fetcher;
     private final Returner<B> returner;
     private final RaftQueue<EncodedMessage> queue;
@@ -87,7 +84,7 @@ final class Receiver<B> {
         }
         this.memory = call.responseMemory();
         this.max = max;
-        this.estimatedBytes = () -> estimatedBytes(node.queueStats(name), max);
+        this.averageBytes = () -> averageBytes(node.queueStats(name));
         this.fetcher = fetcher;
         this.returner = returner;
         queue = node.queue(name, PayloadCodec.raw()).withTimeout(timeout);
@@ -99,12 +96,8 @@ final class Receiver<B> {
         call.onRevoke(this::abort);
     }
 
-    private static long estimatedBytes(@Nullable QueueStats queue, int max) {
-        if (queue == null || queue.depth() == 0) {
-            return 0;
-        }
-        long averageBytes = queue.bytes() / queue.depth();
-        return Math.max(averageBytes, Math.min(averageBytes * max, QueueRoutes.MAX_RESPONSE_BYTES));
+    private static long averageBytes(@Nullable QueueStats queue) {
+        return queue == null || queue.depth() == 0 ? 0 : queue.bytes() / queue.depth();
     }
 
     /**
@@ -112,7 +105,7 @@ final class Receiver<B> {
      * the request if there is none, which is much cheaper than returning messages.
      */
     CompletableFuture<B> take(Duration wait) {
-        memory.expect(COPIES * estimatedBytes.getAsLong());
+        memory.expectMessages(averageBytes.getAsLong(), max);
         if (wait.isZero()) {
             return cancellable(fetcher.fetch(queue, max, wait)).thenCompose(this::deliverOrReturn);
         }

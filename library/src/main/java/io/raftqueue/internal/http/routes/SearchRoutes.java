@@ -17,6 +17,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -122,7 +123,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
             }
             write(out, message, mode);
             bytes += message.message().payload().payload().length;
-            return count < limit && bytes < QueueRoutes.MAX_RESPONSE_BYTES;
+            return count < limit && bytes < ResponseMemory.MAX_PAYLOAD_BYTES;
         }
     }
 

@@ -90,6 +90,8 @@ public final class Call implements AuthContext {
 
     private volatile Permission permission = Permission.PUBLIC;
 
+    private String action = "";
+
     private @Nullable Consumer<Problem.Rejection> revokeAction;
 
     /** Whether {@link InFlightRequests} counts this request as a long poll. */
@@ -109,6 +111,26 @@ public final class Call implements AuthContext {
     }
 
     @Override
+    public String summary() {
+        return exchange.getRequestMethod() + " " + rawPath() + (action.isEmpty() ? "" : " " + action);
+    }
+
+    /** Names the action for the audit log, if method and path do not. Must not contain a payload or a secret. */
+    public void action(String description) {
+        action = description;
+    }
+
+    @Override
+    public String rawPath() {
+        return exchange.getRequestPath();
+    }
+
+    @Override
+    public String rawQuery() {
+        return exchange.getQueryString();
+    }
+
+    @Override
     public Principal principal() {
         return principal;
     }
@@ -123,7 +145,8 @@ public final class Call implements AuthContext {
         return permission;
     }
 
-    void permission(Permission required) {
+    /** Sets what the request requires. A handler calls this if only the body tells. */
+    public void permission(Permission required) {
         permission = required;
     }
 
@@ -145,7 +168,7 @@ public final class Call implements AuthContext {
         return first == null ? null : decoded(first);
     }
 
-    /** Returns all values of a repeatable header. */
+    @Override
     public List<String> headers(String name) {
         HeaderValues values = exchange.getRequestHeaders().get(name);
         return values == null ? List.of() : values.stream().map(Call::decoded).toList();
@@ -157,10 +180,16 @@ public final class Call implements AuthContext {
         return Json.isUtf8(bytes) ? new String(bytes, StandardCharsets.UTF_8) : value;
     }
 
-    /** Returns the {@code host:port} at which the client reached this server. */
-    String reachedAt() {
+    /** Returns the {@code Host} header, or null if it is missing or is not a host with an optional port. */
+    public @Nullable String host() {
         String name = header("Host");
-        if (isSecure() && name != null && HOST.matcher(name).matches()) {
+        return name != null && HOST.matcher(name).matches() ? name : null;
+    }
+
+    /** Returns the {@code host:port} at which the client reached this server. */
+    public String reachedAt() {
+        String name = host();
+        if (isSecure() && name != null) {
             return name; // the certificate covers this name, but not necessarily the address
         }
         var local = exchange.getDestinationAddress();
@@ -594,6 +623,22 @@ public final class Call implements AuthContext {
      */
     public void runLater(Runnable action) {
         exchange.getIoThread().executeAfter(action, DELAY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Runs the task on the I/O thread, or on the calling thread if the server is closed. The response is sent from the
+     * I/O thread anyway, so building it there costs no further thread switch.
+     */
+    public void execute(Runnable task) {
+        if (exchange.isInIoThread()) {
+            task.run();
+            return;
+        }
+        try {
+            exchange.getIoThread().execute(task);
+        } catch (RejectedExecutionException e) {
+            task.run();
+        }
     }
 
     private void onIoThread(Runnable action) {

@@ -8,6 +8,12 @@ import io.raftqueue.internal.http.Problem;
  * client has received them. A request is rejected if other responses have exhausted the budget. Thread-safe.
  */
 public final class ResponseMemory {
+    /** The maximum total payload bytes of a response, unless it has only one message. */
+    public static final long MAX_PAYLOAD_BYTES = 4 << 20;
+
+    /** Messages are retained alongside the response, because they may have to be returned. */
+    private static final int COPIES = 2;
+
     private final InFlightRequests inFlight;
 
     /** The bytes that {@link InFlightRequests#unreadResponses} counts for this response. */
@@ -25,6 +31,11 @@ public final class ResponseMemory {
     public synchronized void expect(long bytes) {
         used = 0;
         reserve(bytes);
+    }
+
+    /** Reserves memory for receiving up to {@code max} messages of this average size. */
+    public void expectMessages(long averageBytes, int max) {
+        expect(COPIES * Math.max(averageBytes, Math.min(averageBytes * max, MAX_PAYLOAD_BYTES)));
     }
 
     /** Records that {@code more} additional bytes have been allocated. */

@@ -7,6 +7,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.CsrfFilter;
 import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.auth.RequestSignature;
 import io.raftqueue.internal.http.json.ProblemJson;
 import io.undertow.server.HttpHandler;
 import io.undertow.server.HttpServerExchange;
@@ -26,9 +27,6 @@ record Router(
         CsrfFilter csrfFilter,
         AccessControl accessControl)
         implements HttpHandler {
-    /** The body limit for unauthenticated clients. */
-    private static final int UNAUTHENTICATED_BODY_BYTES = 1 << 10;
-
     @Override
     public void handleRequest(HttpServerExchange exchange) {
         // Without dispatch, Undertow would end the exchange when this method returns. Stays on the I/O thread.
@@ -51,8 +49,8 @@ record Router(
         }
         // The route is looked up first, so that every rejection uses its error format.
         List<String> path = uri.path().isEmpty() && CsrfFilter.wantsHtml(exchange) ? routes.homePage() : uri.path();
-        Route found =
-                malformed == null ? routes.find(exchange.getRequestMethod().toString(), path) : null;
+        Route found = malformed == null ? find(exchange, path) : null;
+        RequestSignature signature = found == null ? null : found.signature();
         ErrorFormat errorFormat = found == null ? ProblemJson.FORMAT : found.errorFormat();
         Set<Route.Trait> traits = found == null ? routes.traitsWithoutRoute(path) : found.traits();
         var call = new Call(exchange, uri, inFlight, errorFormat);
@@ -67,15 +65,18 @@ record Router(
             accessControl.onComplete(call);
             next.proceed();
         });
-        accessControl.authenticate(call);
+        accessControl.authenticate(call, signature);
         Route route;
         try {
-            accessControl.checkSecure(call, exchange);
+            accessControl.checkSecure(call, signature != null);
             route = malformed == null
                     ? validate(call, exchange, path, found, traits)
                     : rejectingRoute(malformed, errorFormat);
             call.permission(route.permission());
-            accessControl.authorize(call, route.permission(), exchange);
+            if (signature != null) {
+                accessControl.checkIdentified(call, signature);
+            }
+            accessControl.authorize(call, route.permission());
         } catch (Problem.Rejection rejection) {
             if (call.principal().isUnauthenticated()) {
                 call.respond(rejection.response());
@@ -85,8 +86,14 @@ record Router(
             call.permission(route.permission());
         }
         Call.Handler handler = route.handler();
-        int limit = call.principal().isUnauthenticated() ? UNAUTHENTICATED_BODY_BYTES : route.bodyLimit();
+        int limit = call.principal().isUnauthenticated() ? Routes.UNAUTHENTICATED_BODY_BYTES : route.bodyLimit();
         call.run(limit, readyCall -> runHandler(exchange, handler, readyCall));
+    }
+
+    private @Nullable Route find(HttpServerExchange exchange, List<String> path) {
+        String method = exchange.getRequestMethod().toString();
+        Route route = routes.find(method, path);
+        return route != null ? route : routes.match(method, path, exchange.getRequestHeaders()::getFirst);
     }
 
     /**
@@ -97,7 +104,7 @@ record Router(
         try {
             return handler.handle(call).whenComplete((response, failure) -> {
                 connections.markIdle(exchange);
-                accessControl.audit(call, exchange, failure == null ? response : Problem.of(failure));
+                accessControl.audit(call, failure == null ? response : Problem.of(failure));
             });
         } catch (RuntimeException | Error e) {
             connections.markIdle(exchange);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The routing table, by path and method. In a path pattern, {@code {}} matches any one segment. */
@@ -31,7 +32,11 @@ public final class Routes {
         }
     }
 
+    /** The body limit for unauthenticated clients. */
+    public static final int UNAUTHENTICATED_BODY_BYTES = 1 << 10;
+
     private final int bodyLimit;
+    private final List<RouteMatcher> matchers = new ArrayList<>();
     private final Map<List<String>, Resource> literal = new HashMap<>();
     private final List<Resource> withWildcard = new ArrayList<>();
     private List<String> homePage = List.of();
@@ -58,6 +63,23 @@ public final class Routes {
         if (resource.methods().putIfAbsent(method, route) != null) {
             throw new IllegalStateException(method + " " + path + " is registered twice");
         }
+    }
+
+    /** Adds a matcher. It sees only requests that have no route in the table, so it cannot slow those that do. */
+    public void add(RouteMatcher matcher) {
+        matchers.add(matcher);
+    }
+
+    /** Returns the route that a matcher makes for a request, or null if none does. */
+    @Nullable
+    Route match(String method, List<String> path, Function<String, @Nullable String> header) {
+        for (RouteMatcher matcher : matchers) {
+            Route route = matcher.match(method, path, header);
+            if (route != null) {
+                return route;
+            }
+        }
+        return null;
     }
 
     /** Serves this path to browsers that ask for {@code /}. */
@@ -101,7 +123,7 @@ public final class Routes {
     }
 
     /** Returns the 404 or 405 for a request that has no route. */
-    Problem.Rejection noRoute(List<String> path) {
+    public Problem.Rejection noRoute(List<String> path) {
         Resource resource = findResource(path);
         if (resource == null) {
             return Problem.NOT_FOUND.reject("nothing is served at this path; GET / lists the endpoints");

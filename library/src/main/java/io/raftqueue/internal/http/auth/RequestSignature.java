@@ -1,0 +1,22 @@
+package io.raftqueue.internal.http.auth;
+
+import io.raftqueue.internal.access.AccessList;
+import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.http.Problem;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The credentials of one request that is signed instead of carrying a bearer token. The signature covers the body, so
+ * it is checked in two steps, and the body of an unknown client is never read.
+ */
+public interface RequestSignature {
+    /** Returns the client that the headers name, or null if they name none. Called before the body is read. */
+    @Nullable
+    Client identify(AuthContext call, AccessList list);
+
+    /** Whether the client that {@link #identify} returned has signed this request with this body. */
+    boolean covers(AuthContext call, byte[] body);
+
+    /** Explains why one of the two steps failed. */
+    Problem.Rejection rejection();
+}
