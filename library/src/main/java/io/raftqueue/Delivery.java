@@ -83,7 +83,10 @@ public interface Delivery<T> extends AutoCloseable {
      */
     void nack();
 
-    /** Like {@link #nack()}, but the message is redelivered after {@code delay} (0 to 366 days). */
+    /**
+     * Like {@link #nack()}, but the message is redelivered after {@code delay} (0 to 366 days). To record why, use
+     * {@link #nack(Duration, String)}.
+     */
     void nack(Duration delay);
 
     /**
@@ -91,6 +94,15 @@ public interface Delivery<T> extends AutoCloseable {
      * {@link MessageStatus#error()}. If there is no disk space for the text, the failure is recorded without it.
      */
     void nack(String error);
+
+    /**
+     * Like {@link #nack(Duration)}, and stores the error as {@link #nack(String)} does.
+     *
+     * @since 0.3.0
+     */
+    default void nack(Duration delay, String error) {
+        throw new UnsupportedOperationException("nack");
+    }
 
     /**
      * Releases a message whose processing has not started. It is ready again immediately, and this delivery is not

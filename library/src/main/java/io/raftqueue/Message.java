@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param id increases within a queue and is never reused
  * @param payload the payload, decoded by the queue's codec
  * @param contentType the content type set by the sender's codec or HTTP request
- * @param headers the headers as sent; a message in a group also has the header {@code :group}
+ * @param headers the headers as sent; names that start with a colon, such as {@code :group}, are reserved
  * @param sentAt the wall-clock time on the member that accepted the send. Informational only: ordering does not depend
  *     on it
  * @param key the idempotency key of the send, or null
@@ -26,5 +26,25 @@ public record Message<T>(
     /** Returns the message group, or null if there is none. */
     public @Nullable String group() {
         return headers.get(":group");
+    }
+
+    /**
+     * Returns the priority, 0 to 9.
+     *
+     * @since 0.3.0
+     */
+    public int priority() {
+        String digit = headers.get(":priority");
+        return digit != null && digit.matches("[0-9]") ? Integer.parseInt(digit) : 0;
+    }
+
+    /**
+     * Returns the name with which the message was sent, or null. In listings, a message that has lost its name to a
+     * later send has none.
+     *
+     * @since 0.3.0
+     */
+    public @Nullable String name() {
+        return headers.get(":name");
     }
 }

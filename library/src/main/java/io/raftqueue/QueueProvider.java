@@ -3,6 +3,8 @@ package io.raftqueue;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Access to the queues of a cluster: a {@link RaftNode} that is a member of it, or a {@link RaftQueueClient} that connects
@@ -29,6 +31,25 @@ public interface QueueProvider extends AutoCloseable {
     /** As {@link #queue(String, PayloadCodec)}, with payloads encoded as JSON by Jackson. */
     default <T> RaftQueue<T> queue(String name, Class<T> type) {
         return queue(name, PayloadCodec.json(type));
+    }
+
+    /**
+     * Sends up to 100 messages to any of this provider's queues in one step: either all are stored, or none is. Give each
+     * an idempotency key to make a retry after an {@link OutcomeUnknownException} safe. Requires all members to run
+     * 0.3.0 or later.
+     *
+     * <pre>{@code queues.sendAtomically(sends -> sends.send(billing, order).send(shipping, order));}</pre>
+     *
+     * @return what happened to each message, in order
+     * @throws QueueFullException if one of the queues is full
+     */
+    default List<SendResult> sendAtomically(Consumer<Sends> sends) {
+        throw new UnsupportedOperationException("sendAtomically");
+    }
+
+    /** Asynchronous version of {@link #sendAtomically}. The callback runs before this method returns. */
+    default CompletableFuture<List<SendResult>> sendAtomicallyAsync(Consumer<Sends> sends) {
+        throw new UnsupportedOperationException("sendAtomicallyAsync");
     }
 
     /**

@@ -1,12 +1,17 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a queue. They are replicated and apply on all members.
+ *
+ * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
+ * constructors and accessors of earlier releases remain. Those added in 0.3.0 require all members to run it.
  *
  * @param maxMessages the maximum number of ready, leased and delayed messages, beyond which sends fail with
  *     {@link QueueFullException}; 0 for no limit
@@ -27,6 +32,13 @@ import java.util.function.Consumer;
  * @param deduplicationWindow how long idempotency keys are remembered; 0 to 7 days. A change also applies to keys sent
  *     before it
  * @param paused whether receives and leases are suspended; sends are still accepted
+ * @param rateLimit how fast messages are leased or taken, over all consumers; null for no limit. Since 0.3.0
+ * @param maxLeased the maximum number of messages that are leased at once, over all consumers; at most 100,000, or 0 for
+ *     no lower limit than that. Since 0.3.0
+ * @param deadLetterQueue the queue to which failed and rejected messages are moved, or null to keep them as dead letters
+ *     here. It must exist, and must not lead back to this queue. Since 0.3.0
+ * @param maxMessageBytes the maximum payload size of a new message, beyond which sends fail with
+ *     {@link MessageTooLargeException}; 0 if only the limit of the node applies. Since 0.3.0
  */
 public record QueueSettings(
         long maxMessages,
@@ -39,7 +51,11 @@ public record QueueSettings(
         Duration timeToLive,
         boolean keepExpired,
         Duration deduplicationWindow,
-        boolean paused) {
+        boolean paused,
+        @Nullable RateLimit rateLimit,
+        int maxLeased,
+        @Nullable String deadLetterQueue,
+        int maxMessageBytes) {
     /** Sentinel, compared by identity, that marks settings which specify only the limits. */
     private static final Duration UNSPECIFIED_LEASE = Duration.ofSeconds(30);
 
@@ -69,6 +85,42 @@ public record QueueSettings(
         TimeText.checked("delay", delay, Duration.ZERO, TimeLimits.MAX_DELAY);
         TimeText.checked("timeToLive", timeToLive, Duration.ZERO, TimeLimits.MAX_DELAY);
         TimeText.checked("deduplicationWindow", deduplicationWindow, Duration.ZERO, Duration.ofDays(7));
+        SetterChecks.between("maxLeased", 0, maxLeased, 100_000);
+        SetterChecks.between("maxMessageBytes", 0, maxMessageBytes, Integer.MAX_VALUE);
+        if (deadLetterQueue != null) {
+            Name.checked("deadLetterQueue", deadLetterQueue);
+        }
+    }
+
+    /** Creates settings without a rate limit, a limit on leases, a dead-letter queue or a limit on message size. */
+    public QueueSettings(
+            long maxMessages,
+            long maxBytes,
+            int maxDeliveries,
+            Duration lease,
+            Duration retryDelay,
+            Duration maxRetryDelay,
+            Duration delay,
+            Duration timeToLive,
+            boolean keepExpired,
+            Duration deduplicationWindow,
+            boolean paused) {
+        this(
+                maxMessages,
+                maxBytes,
+                maxDeliveries,
+                lease,
+                retryDelay,
+                maxRetryDelay,
+                delay,
+                timeToLive,
+                keepExpired,
+                deduplicationWindow,
+                paused,
+                null,
+                0,
+                null,
+                0);
     }
 
     /**
@@ -156,6 +208,42 @@ public record QueueSettings(
         return with(copy -> copy.paused = pause);
     }
 
+    /**
+     * Returns a copy with the given rate limit, or with none for null.
+     *
+     * @since 0.3.0
+     */
+    public QueueSettings rateLimit(@Nullable RateLimit limit) {
+        return with(copy -> copy.rateLimit = limit);
+    }
+
+    /**
+     * Returns a copy with the given limit on messages that are leased at once.
+     *
+     * @since 0.3.0
+     */
+    public QueueSettings maxLeased(int limit) {
+        return with(copy -> copy.maxLeased = limit);
+    }
+
+    /**
+     * Returns a copy with the given dead-letter queue, or with none for null.
+     *
+     * @since 0.3.0
+     */
+    public QueueSettings deadLetterQueue(@Nullable String queue) {
+        return with(copy -> copy.deadLetterQueue = queue);
+    }
+
+    /**
+     * Returns a copy with the given limit on the payload size of a message.
+     *
+     * @since 0.3.0
+     */
+    public QueueSettings maxMessageBytes(int limit) {
+        return with(copy -> copy.maxMessageBytes = limit);
+    }
+
     private QueueSettings with(Consumer<Copy> change) {
         Copy copy = new Copy();
         change.accept(copy);
@@ -175,6 +263,10 @@ public record QueueSettings(
         private boolean keepExpired = QueueSettings.this.keepExpired;
         private Duration deduplicationWindow = QueueSettings.this.deduplicationWindow;
         private boolean paused = QueueSettings.this.paused;
+        private @Nullable RateLimit rateLimit = QueueSettings.this.rateLimit;
+        private int maxLeased = QueueSettings.this.maxLeased;
+        private @Nullable String deadLetterQueue = QueueSettings.this.deadLetterQueue;
+        private int maxMessageBytes = QueueSettings.this.maxMessageBytes;
 
         QueueSettings settings() {
             return new QueueSettings(
@@ -188,7 +280,11 @@ public record QueueSettings(
                     timeToLive,
                     keepExpired,
                     deduplicationWindow,
-                    paused);
+                    paused,
+                    rateLimit,
+                    maxLeased,
+                    deadLetterQueue,
+                    maxMessageBytes);
         }
     }
 }

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Guarantees.</b> When {@code send} returns, the message is on disk on a majority of the nodes and is never lost.
  * A message is removed only once. If one send returns before another starts, its message is delivered first, unless it
- * is delayed. Sends by one caller through one member are delivered in call order, including asynchronous sends.
+ * is delayed or has a lower priority.
+ * Sends by one caller through one member are delivered in call order, including asynchronous sends.
  * Concurrent sends are put in a single order that all consumers observe. {@link #take()} and {@link #poll()} deliver at
  * most once; {@link #lease()} and {@link #subscribe(int, Handler)} deliver at least once.
  *
@@ -119,6 +120,77 @@ public interface RaftQueue<T> extends AutoCloseable {
     default CompletableFuture<List<Long>> sendAllAsync(
             Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
         throw new UnsupportedOperationException("sendAllAsync");
+    }
+
+    /**
+     * Like {@link #send(Object, SendOptions)}, but also reports whether the message was stored, was a duplicate, or met
+     * another with its name. Requires all members to run 0.3.0 or later.
+     *
+     * @since 0.3.0
+     */
+    default SendResult submit(T payload, SendOptions options) {
+        throw new UnsupportedOperationException("submit");
+    }
+
+    /**
+     * Asynchronous version of {@link #submit}. See {@link #sendAsync(Object)}.
+     *
+     * @since 0.3.0
+     */
+    default CompletableFuture<SendResult> submitAsync(T payload, SendOptions options) {
+        throw new UnsupportedOperationException("submitAsync");
+    }
+
+    /**
+     * Like {@link #sendAll(Collection, Function)}, with the results of {@link #submit}.
+     *
+     * @since 0.3.0
+     */
+    default List<SendResult> submitAll(Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
+        throw new UnsupportedOperationException("submitAll");
+    }
+
+    /**
+     * Asynchronous version of {@link #submitAll}. See {@link #sendAsync(Object)}.
+     *
+     * @since 0.3.0
+     */
+    default CompletableFuture<List<SendResult>> submitAllAsync(
+            Collection<? extends T> payloads, Function<? super T, SendOptions> each) {
+        throw new UnsupportedOperationException("submitAllAsync");
+    }
+
+    /**
+     * Removes the ready or delayed message with this {@linkplain SendOptions#name(String) name}. A leased one is left
+     * alone, and reported. A retry is safe unless the name has been sent again since. Requires all members to run 0.3.0
+     * or later.
+     *
+     * @since 0.3.0
+     */
+    default Cancellation cancel(String name) {
+        throw new UnsupportedOperationException("cancel");
+    }
+
+    /**
+     * Returns the ready or delayed message with this {@linkplain SendOptions#name(String) name}, or else a leased one,
+     * or null if there is neither. The read is linearizable.
+     *
+     * @throws CodecException with the message, if it cannot be decoded
+     * @since 0.3.0
+     */
+    default @Nullable MessageStatus<T> find(String name) {
+        throw new UnsupportedOperationException("find");
+    }
+
+    /**
+     * Returns the message with this id in any state, including a dead letter, or null if it is not in the queue. The
+     * read is linearizable.
+     *
+     * @throws CodecException with the message, if it cannot be decoded
+     * @since 0.3.0
+     */
+    default @Nullable MessageStatus<T> find(long id) {
+        throw new UnsupportedOperationException("find");
     }
 
     /**
@@ -304,7 +376,7 @@ public interface RaftQueue<T> extends AutoCloseable {
     Message<T> peek();
 
     /**
-     * Returns up to {@code limit} ready messages from the head, without removing them. Includes messages that are
+     * Returns up to {@code limit} ready messages in the order of delivery, without removing them. Includes messages that are
      * blocked by their group. Messages that cannot be decoded are skipped with a logged warning.
      *
      * @throws CodecException with the first message, if none can be decoded

@@ -53,6 +53,16 @@ public interface RaftQueueClient extends QueueProvider, AutoCloseable {
     List<QueueStats> queues();
 
     /**
+     * Returns what this client knows about the cluster: its id, its leader, and whether calls are likely to succeed.
+     * Never blocks. Calling it makes an idle client probe its servers for a while, so it suits a health check.
+     *
+     * @since 0.3.0
+     */
+    default NodeStatus status() {
+        throw new UnsupportedOperationException("status");
+    }
+
+    /**
      * Waits until the cluster can serve this client.
      *
      * @throws NoLeaderException with the reason, if it still cannot after {@code timeout}

@@ -1,14 +1,19 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Immutable options for a send: {@code SendOptions.none().key("order-17").group("customer-42")}.
+ *
+ * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
+ * constructors and accessors of earlier releases remain.
  *
  * @param key the idempotency key: 1 to 128 printable ASCII characters, or null. Within the queue's
  *     {@link QueueSettings#deduplicationWindow()}, a message with this key is stored only once, no matter how often and
@@ -22,13 +27,24 @@ import org.jspecify.annotations.Nullable;
  * @param timeToLive the time to live (TTL), measured from the send and including the delay; a message does not expire
  *     while it is leased. At most 366 days, zero for no expiry, or null for the queue's setting. The send is rejected
  *     unless it is longer than the delay
+ * @param priority 0 to 9; see {@link #priority(int)}. Since 0.3.0
+ * @param name the name by which the message is replaced, cancelled and found, or null; see {@link #name(String)}. Since
+ *     0.3.0
+ * @param keepExisting see {@link #keepExisting(boolean)}. Since 0.3.0
+ * @param at when the message becomes ready, or null; see {@link #at(Instant)}. Since 0.3.0
  */
 public record SendOptions(
         @Nullable String key,
         Map<String, String> headers,
         @Nullable String group,
         @Nullable Duration delay,
-        @Nullable Duration timeToLive) {
+        @Nullable Duration timeToLive,
+        int priority,
+        @Nullable String name,
+        boolean keepExisting,
+        @Nullable Instant at) {
+    private static final int MAX_PRIORITY = 9;
+
     private static final SendOptions NONE = new SendOptions(null, Map.of(), null, null, null);
 
     /**
@@ -44,20 +60,41 @@ public record SendOptions(
         if (group != null && (group.isEmpty() || group.length() > 128)) {
             throw new IllegalArgumentException("a group name must have 1 to 128 characters, not " + group.length());
         }
-        for (String name : headers.keySet()) {
-            if (name.startsWith(":")) {
-                throw new IllegalArgumentException("header \"" + name
+        for (String header : headers.keySet()) {
+            if (header.startsWith(":")) {
+                throw new IllegalArgumentException("header \"" + header
                         + "\" is not usable: names that start with a colon are reserved; omit it, and set a"
                         + " group with group(message.group())");
             }
         }
         check("delay", delay);
         check("timeToLive", timeToLive);
-        if (group != null && delay != null && !delay.isZero()) {
+        SetterChecks.between("priority", 0, priority, MAX_PRIORITY);
+        if (name != null) {
+            MessageName.checked(name);
+        }
+        if (group != null && (priority > 0 || name != null)) {
+            throw new IllegalArgumentException("a message in a group cannot have a "
+                    + (priority > 0 ? "priority" : "name") + ", because a group is delivered in order");
+        }
+        if (at != null && delay != null) {
+            throw new IllegalArgumentException("a message has either a delay or a time (at), not both");
+        }
+        if (group != null && (at != null || (delay != null && !delay.isZero()))) {
             throw new IllegalArgumentException(
                     "a message in a group cannot be delayed, because a group is delivered in order");
         }
         headers = Map.copyOf(headers);
+    }
+
+    /** Creates options without a priority, a name or a time. */
+    public SendOptions(
+            @Nullable String key,
+            Map<String, String> headers,
+            @Nullable String group,
+            @Nullable Duration delay,
+            @Nullable Duration timeToLive) {
+        this(key, headers, group, delay, timeToLive, 0, null, false, null);
     }
 
     private static void check(String name, @Nullable Duration time) {
@@ -83,29 +120,77 @@ public record SendOptions(
     }
 
     /** Returns a copy with the given idempotency key. */
-    public SendOptions key(String name) {
-        return new SendOptions(name, headers, group, delay, timeToLive);
+    public SendOptions key(String value) {
+        return new SendOptions(value, headers, group, delay, timeToLive, priority, name, keepExisting, at);
     }
 
     /** Returns a copy with the given header, replacing any header of the same name. */
-    public SendOptions header(String name, String value) {
+    public SendOptions header(String header, String value) {
         var all = new LinkedHashMap<>(headers);
-        all.put(name, value);
-        return new SendOptions(key, all, group, delay, timeToLive);
+        all.put(header, value);
+        return new SendOptions(key, all, group, delay, timeToLive, priority, name, keepExisting, at);
     }
 
     /** Returns a copy with the given message group. */
-    public SendOptions group(String name) {
-        return new SendOptions(key, headers, name, delay, timeToLive);
+    public SendOptions group(String value) {
+        return new SendOptions(key, headers, value, delay, timeToLive, priority, name, keepExisting, at);
     }
 
     /** Returns a copy with the given delivery delay. */
     public SendOptions delay(Duration time) {
-        return new SendOptions(key, headers, group, time, timeToLive);
+        return new SendOptions(key, headers, group, time, timeToLive, priority, name, keepExisting, at);
     }
 
     /** Returns a copy with the given time to live (TTL). */
     public SendOptions timeToLive(Duration time) {
-        return new SendOptions(key, headers, group, delay, time);
+        return new SendOptions(key, headers, group, delay, time, priority, name, keepExisting, at);
+    }
+
+    /**
+     * Returns a copy with the given priority. The ready message with the highest priority is delivered first, and equal
+     * priorities in FIFO order. A message keeps its priority when it is redelivered. Priorities are strict: lower ones
+     * starve while higher ones keep arriving. Not allowed in a group. Requires all members to run 0.3.0 or later.
+     *
+     * @param value 0, the default, to 9, the most urgent
+     * @since 0.3.0
+     */
+    public SendOptions priority(int value) {
+        return new SendOptions(key, headers, group, delay, timeToLive, value, name, keepExisting, at);
+    }
+
+    /**
+     * Returns a copy with the given name. A queue has at most one waiting (ready or delayed) message of a name: a send
+     * replaces it in one step, and gets a new id. A leased message is never touched; if it returns after a new send of
+     * its name, it loses the name and is still delivered. A send with a known {@link #key()} replaces nothing. Not
+     * allowed in a group. Requires all members to run 0.3.0 or later.
+     *
+     * @param value 1 to 128 characters, without control characters
+     * @see RaftQueue#cancel(String)
+     * @see RaftQueue#find(String)
+     * @since 0.3.0
+     */
+    public SendOptions name(String value) {
+        return new SendOptions(key, headers, group, delay, timeToLive, priority, value, keepExisting, at);
+    }
+
+    /**
+     * Returns a copy that stores nothing if a message with its {@link #name()} is waiting, and returns that message's
+     * id. The send is rejected if it has no name.
+     *
+     * @since 0.3.0
+     */
+    public SendOptions keepExisting(boolean keep) {
+        return new SendOptions(key, headers, group, delay, timeToLive, priority, name, keep, at);
+    }
+
+    /**
+     * Returns a copy that delays the message until the given time; one in the past means now. The send converts it to a
+     * delay by this machine's clock, so the message is late by as long as the send takes. Not allowed with a
+     * {@link #delay()} or in a group. The send is rejected if the time is more than 366 days away.
+     *
+     * @since 0.3.0
+     */
+    public SendOptions at(Instant time) {
+        return new SendOptions(key, headers, group, delay, timeToLive, priority, name, keepExisting, time);
     }
 }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param virtualThreads whether handlers run on virtual threads; see {@link #virtualThreads(boolean)}
  * @param interruptAtMaxRun whether a handler is interrupted at {@code maxRun}; see {@link #interruptAtMaxRun(boolean)}
  * @param name the name that operators see, or null for the default; see {@link #name(String)}
+ * @param backoff the delay after a handler has thrown, or null for the queue's; see {@link #backoff(Backoff)}
  */
 public record WorkerOptions(
         int concurrency,
@@ -38,7 +39,8 @@ public record WorkerOptions(
         int prefetch,
         boolean virtualThreads,
         boolean interruptAtMaxRun,
-        @Nullable String name) {
+        @Nullable String name,
+        @Nullable Backoff backoff) {
 
     /**
      * The default for {@link #prefetch(int)}: the worker chooses the number.
@@ -78,7 +80,7 @@ public record WorkerOptions(
             Duration drain,
             @Nullable Executor executor,
             @Nullable Consumer<HandlerFailure> onFailure) {
-        this(concurrency, maxRun, drain, executor, onFailure, AUTO_PREFETCH, false, false, null);
+        this(concurrency, maxRun, drain, executor, onFailure, AUTO_PREFETCH, false, false, null, null);
     }
 
     /** Creates options without a failure callback. */
@@ -97,25 +99,61 @@ public record WorkerOptions(
     /** Returns a copy with the given {@code maxRun}. */
     public WorkerOptions maxRun(Duration time) {
         return new WorkerOptions(
-                concurrency, time, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
+                concurrency,
+                time,
+                drain,
+                executor,
+                onFailure,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                backoff);
     }
 
     /** Returns a copy with the given {@code drain} timeout. */
     public WorkerOptions drain(Duration time) {
         return new WorkerOptions(
-                concurrency, maxRun, time, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
+                concurrency,
+                maxRun,
+                time,
+                executor,
+                onFailure,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                backoff);
     }
 
     /** Returns a copy with the given executor. */
     public WorkerOptions executor(Executor other) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, other, onFailure, prefetch, virtualThreads, interruptAtMaxRun, name);
+                concurrency,
+                maxRun,
+                drain,
+                other,
+                onFailure,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                backoff);
     }
 
     /** Returns a copy with a callback for handler exceptions, for example to count or report them. */
     public WorkerOptions onFailure(Consumer<HandlerFailure> listener) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, listener, prefetch, virtualThreads, interruptAtMaxRun, name);
+                concurrency,
+                maxRun,
+                drain,
+                executor,
+                listener,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                backoff);
     }
 
     /**
@@ -127,7 +165,9 @@ public record WorkerOptions(
      * 1, with a {@link QueueSettings#maxDeliveries()} of 1 to 3, or while redeliveries arrive, and it releases messages
      * that are not started soon.
      *
-     * <p>A fixed number has none of these safeguards, apart from the limit on memory. A prefetched message is leased:
+     * <p>Nothing is prefetched from a queue with a {@link QueueSettings#rateLimit()} or {@link QueueSettings#maxLeased()}.
+     * A fixed number has none of the other safeguards, apart from the limit on memory.
+     * A prefetched message is leased:
      * other workers cannot receive it, it overtakes a message that failed, and a crash counts as a failed delivery.
      *
      * @param messages 0 to 10,000, or {@link #AUTO_PREFETCH}
@@ -135,7 +175,16 @@ public record WorkerOptions(
      */
     public WorkerOptions prefetch(int messages) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, messages, virtualThreads, interruptAtMaxRun, name);
+                concurrency,
+                maxRun,
+                drain,
+                executor,
+                onFailure,
+                messages,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                backoff);
     }
 
     /**
@@ -147,7 +196,7 @@ public record WorkerOptions(
      */
     public WorkerOptions virtualThreads(boolean enabled) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun, name);
+                concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun, name, backoff);
     }
 
     /**
@@ -158,7 +207,7 @@ public record WorkerOptions(
      */
     public WorkerOptions interruptAtMaxRun(boolean enabled) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled, name);
+                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled, name, backoff);
     }
 
     /**
@@ -171,6 +220,35 @@ public record WorkerOptions(
      */
     public WorkerOptions name(String consumer) {
         return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, interruptAtMaxRun, consumer);
+                concurrency,
+                maxRun,
+                drain,
+                executor,
+                onFailure,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                consumer,
+                backoff);
+    }
+
+    /**
+     * Returns a copy that decides itself how long a message waits after its handler has thrown. The error is stored and
+     * the delivery limit applies as usual. For a batch, the delay is decided once, by its first unsettled message.
+     *
+     * @since 0.3.0
+     */
+    public WorkerOptions backoff(Backoff policy) {
+        return new WorkerOptions(
+                concurrency,
+                maxRun,
+                drain,
+                executor,
+                onFailure,
+                prefetch,
+                virtualThreads,
+                interruptAtMaxRun,
+                name,
+                policy);
     }
 }

@@ -53,7 +53,7 @@ class ArchitectureTest {
                         "javax.security.auth.x500..",
                         "org.slf4j.."),
                 rule(INTERNAL + "httpclient..", INTERNAL + "text..", "javax.net.ssl.."),
-                rule(INTERNAL + "spi..", API, INTERNAL + "remote..", INTERNAL + "tls.."),
+                rule(INTERNAL + "spi..", API, INTERNAL + "queue..", INTERNAL + "remote..", INTERNAL + "tls.."),
                 rule(INTERNAL + "wire.."),
                 rule(INTERNAL + "lifecycle..", "org.slf4j.."),
                 rule(INTERNAL + "heap.."),

@@ -3,7 +3,9 @@ package io.raftqueue.internal.node;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
@@ -35,6 +37,10 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
     /** Excludes messages sent after the iteration started, so that it terminates. */
     private long endId;
 
+    /** Whether the queue had messages with a priority at the start, so that id order is not the order of delivery. */
+    private boolean byPriority;
+
+    private int nextPriority;
     private long nextId;
     private int found;
     private boolean missed;
@@ -55,6 +61,9 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
     }
 
     private void start() {
+        ReplicatedQueueStats before = backend.queueStats(queue);
+        byPriority = before != null && before.deliveries().prioritized() > 0;
+        nextPriority = byPriority ? MessageBody.MAX_PRIORITY : 0;
         nextId = 0;
         missed = false;
         QueueBackend.Messages waiting = fetchPage(Math.min(PAGE_SIZE, limit));
@@ -65,12 +74,16 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
         endId = stats == null || stats.uid() != queueUid ? nextId : Math.max(nextId, stats.nextId());
         if (pollable && stats != null && stats.available(false) == 0) {
             page.clear();
+            nextPriority = 0;
             endId = 0;
         }
     }
 
     private QueueBackend.Messages fetchPage(int max) {
-        return Calls.await(backend.messages(queue, READY, nextId, max));
+        return Calls.await(
+                byPriority
+                        ? backend.select(queue, new Selection.InDeliveryOrder(nextPriority, nextId, max))
+                        : backend.messages(queue, READY, nextId, max));
     }
 
     private void add(QueueBackend.Messages waiting) {
@@ -78,6 +91,7 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
             if (!pollable || !message.blocked()) {
                 page.add(message);
             }
+            nextPriority = byPriority ? message.priority() : 0;
             nextId = message.id() + 1;
         }
     }
@@ -101,7 +115,7 @@ final class BrowseIterator implements Iterator<EncodedMessage> {
             start(); // all were removed before they were read, but new ones may have arrived
             return true;
         }
-        while (page.isEmpty() && nextId < endId) {
+        while (page.isEmpty() && (nextPriority > 0 || nextId < endId)) {
             QueueBackend.Messages waiting = fetchPage(pollable ? PAGE_SIZE : Math.min(PAGE_SIZE, limit - found));
             if (waiting.messages().isEmpty() || waiting.queueUid() != queueUid) {
                 return false; // the queue was emptied or deleted in the meantime

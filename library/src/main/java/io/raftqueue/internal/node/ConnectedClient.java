@@ -1,9 +1,12 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.NodeOptions;
+import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendResult;
+import io.raftqueue.Sends;
 import io.raftqueue.Tracing;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
@@ -12,7 +15,9 @@ import io.raftqueue.internal.remote.client.RemoteReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +80,21 @@ public final class ConnectedClient implements RaftQueueClient {
         node.checkRunning();
         Calls.await(replica.refreshAllStats());
         return node.queues();
+    }
+
+    @Override
+    public List<SendResult> sendAtomically(Consumer<Sends> sends) {
+        return node.sendAtomically(sends);
+    }
+
+    @Override
+    public CompletableFuture<List<SendResult>> sendAtomicallyAsync(Consumer<Sends> sends) {
+        return node.sendAtomicallyAsync(sends);
+    }
+
+    @Override
+    public NodeStatus status() {
+        return node.status();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class Inspection<T> {
     /** Small, because a lookup blocks the Raft thread, and a visitor may use only the start of a page. */
     private static final int SCAN_PAGE_SIZE = 1_024;
+
+    private static final Set<StoredState> ALL_STATES = Set.of(StoredState.values());
 
     private final ReplicatedQueue<T> queue;
     private final QueueBackend backend;
@@ -65,6 +68,35 @@ final class Inspection<T> {
             end = Math.min(end, current == null ? 0 : current.nextId()); // terminate even if sends continue
         }
         return results.all();
+    }
+
+    /** Returns the message with this id, or null. */
+    @Nullable
+    MessageStatus<T> find(long id) {
+        QueueBackend.Messages found = Calls.await(backend.messages(queue.name(), ALL_STATES, Math.max(0, id), 1));
+        return found.messages().isEmpty() || found.messages().get(0).id() != id ? null : readFirst(found);
+    }
+
+    /** Returns the message with this name, or null. */
+    @Nullable
+    MessageStatus<T> find(Selection.Named name) {
+        while (true) {
+            QueueBackend.Messages found = Calls.await(backend.select(queue.name(), name));
+            MessageStatus<T> status = found.messages().isEmpty() ? null : readFirst(found);
+            if (status != null || found.messages().isEmpty()) {
+                return status; // otherwise it was removed before it was read, perhaps by its replacement
+            }
+        }
+    }
+
+    private @Nullable MessageStatus<T> readFirst(QueueBackend.Messages found) {
+        StoredBody current = StoredBody.read(
+                backend,
+                queue.name(),
+                found.queueUid(),
+                ALL_STATES,
+                found.messages().get(0));
+        return current == null ? null : status(found, current.message(), current.body());
     }
 
     /** Like {@link #messages}, but holds one payload at a time. Returns false if the visitor ended the scan. */

@@ -213,6 +213,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     @Override
+    public void nack(Duration delay, String error) {
+        settle(Settlement.nack(delay, error));
+    }
+
+    @Override
     public void release() {
         settle(Settlement.release());
     }

@@ -75,9 +75,12 @@ final class Leases<T> implements WorkSource<T> {
         return queue.decoded(encoded, "it is leased, will be delivered again unless it is settled, and");
     }
 
+    /** Whether an ack frees capacity that a sender or another consumer may be waiting for. */
     boolean isBounded() {
         ReplicatedQueueStats.Settings settings = node.settingValues(queue.name());
-        return settings.get(Setting.MAX_MESSAGES) > 0 || settings.get(Setting.MAX_BYTES) > 0;
+        return settings.get(Setting.MAX_MESSAGES) > 0
+                || settings.get(Setting.MAX_BYTES) > 0
+                || settings.get(Setting.MAX_LEASED) > 0;
     }
 
     @Override
@@ -94,6 +97,11 @@ final class Leases<T> implements WorkSource<T> {
     public int maxDeliveries() {
         ReplicatedQueueStats stats = node.backend.queueStats(queue.name());
         return stats == null ? -1 : (int) stats.settings().get(Setting.MAX_DELIVERIES);
+    }
+
+    @Override
+    public boolean limitsDeliveries() {
+        return node.settingValues(queue.name()).limitsDeliveries();
     }
 
     @Override
@@ -174,13 +182,13 @@ final class Leases<T> implements WorkSource<T> {
     private CompletableFuture<Result> submit(
             long queueUid, List<DeliveryCommand.Delivery> deliveries, Settlement settlement) {
         UnaryOperator<Command> position = queue.nextPosition();
-        CompletableFuture<Result> response = queue.submit(command(queueUid, deliveries, settlement), position);
+        CompletableFuture<Result> response = queue.propose(command(queueUid, deliveries, settlement), position);
         if (settlement.error() == null) {
             return response;
         }
         // If there is no disk space for the error text, record the failure without it.
         return response.exceptionallyCompose(failure -> Causes.unwrap(failure) instanceof StorageFullException
-                ? queue.submit(
+                ? queue.propose(
                         command(queueUid, deliveries, new Settlement(settlement.kind(), settlement.time(), null)),
                         position)
                 : CompletableFuture.failedFuture(failure));
@@ -332,9 +340,7 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Atomically acknowledges a delivery and sends messages. */
     CompletableFuture<List<Long>> ack(long queueUid, DeliveryCommand.Delivery delivery, Consumer<Sends> sends) {
-        var collected = new SendsWithAck(node);
-        sends.accept(collected);
-        List<SendingCommand.TargetedSend> all = collected.all();
+        List<SendingCommand.TargetedSend> all = CollectedSends.collect(node, true, sends);
         if (all.isEmpty()) {
             return settle(queueUid, List.of(delivery), Settlement.ack()).thenApply(stale -> {
                 if (!stale.isEmpty()) {
@@ -343,20 +349,20 @@ final class Leases<T> implements WorkSource<T> {
                 return List.of();
             });
         }
-        long bytes =
-                all.stream().mapToLong(item -> item.message().payload().length).sum();
-        if (bytes > SendsWithAck.MAX_BYTES) {
-            return CompletableFuture.failedFuture(new MessageTooLargeException("message " + delivery.id() + " of queue "
-                    + queue.name() + " was not acknowledged, and nothing was sent: the sends have " + bytes
-                    + " bytes in all, more than the limit of " + SendsWithAck.MAX_BYTES));
+        String excess = CollectedSends.excess(all);
+        if (excess != null) {
+            return CompletableFuture.failedFuture(new MessageTooLargeException(
+                    "message " + delivery.id() + " of queue " + queue.name() + " was not acknowledged, and " + excess));
         }
-        return queue.submit(new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all))
+        return queue.propose(new SendingCommand.AckAndSend(queue.name(), queueUid, delivery, all))
                 .thenApply(result -> {
                     if (result instanceof Result.SentEach sent) {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
                         if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
                             throw node.rejection(queue.name(), refused);
+                        } else if (refused.reason() == Result.Refusal.TOO_LARGE) {
+                            throw node.rejection(all.get(refused.at()).queue(), refused);
                         }
                         throw refused.reason() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
-import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
@@ -14,20 +13,15 @@ import java.util.Objects;
 
 /** Converts users' payloads to stored messages and back, and checks the limits. */
 final class Payloads<T> {
-    private static final int MAX_METADATA_LENGTH = 64 << 10;
-    private static final int MAX_BATCH_MESSAGES = 100_000;
-
     private final String queue;
     private final PayloadCodec<T> codec;
-    private final int maxMessageBytes;
-    private final int maxBatchBytes;
+    final MessageLimits limits;
     private final Traces traces;
 
     Payloads(String queue, PayloadCodec<T> codec, NodeOptions options, Traces traces) {
         this.queue = queue;
         this.codec = codec;
-        this.maxMessageBytes = options.maxMessageBytes();
-        this.maxBatchBytes = options.maxBatchBytes();
+        this.limits = new MessageLimits(queue, options);
         this.traces = traces;
     }
 
@@ -59,30 +53,22 @@ final class Payloads<T> {
                     null,
                     e);
         }
-        if (encoded.bytes().length > maxMessageBytes) {
-            throw new MessageTooLargeException(
-                    describe(number, "the message") + " for queue " + queue + " has " + encoded.bytes().length
-                            + " bytes, more than the limit of " + maxMessageBytes
-                            + " (maxMessageBytes); it was not sent: send a reference, or raise the limit");
-        }
         var headers = new LinkedHashMap<>(encoded.headers());
         headers.putAll(options.headers());
         traces.addTo(headers, options.key() != null);
         if (options.group() != null) {
             headers.put(MessageBody.GROUP, options.group());
         }
-        long metadataLength = encoded.contentType().length();
-        for (var header : headers.entrySet()) {
-            metadataLength += header.getKey().length() + header.getValue().length();
+        if (options.priority() > 0) {
+            headers.put(MessageBody.PRIORITY, Integer.toString(options.priority()));
         }
-        if (metadataLength > MAX_METADATA_LENGTH) {
-            throw new MessageTooLargeException(
-                    "the headers and content type of " + describe(number, "the message") + " for queue " + queue
-                            + " have " + metadataLength + " characters, more than the limit of " + MAX_METADATA_LENGTH
-                            + "; it was not sent");
+        if (options.name() != null) {
+            headers.put(MessageBody.NAME, options.name());
         }
-        return new MessageBody(
+        var message = new MessageBody(
                 encoded.bytes(), encoded.contentType(), headers, System.currentTimeMillis(), options.key());
+        limits.check(message, number);
+        return message;
     }
 
     /** Returns the message with another payload and its content type. Headers that the codec sets replace the old ones. */
@@ -90,20 +76,12 @@ final class Payloads<T> {
         MessageBody encoded = encode(payload, SendOptions.none());
         var headers = new LinkedHashMap<>(original.headers());
         encoded.headers().forEach((name, value) -> {
-            if (!MessageBody.isTraceHeader(name) && !name.equals(MessageBody.GROUP)) {
+            if (!MessageBody.isTraceHeader(name) && !name.startsWith(":")) {
                 headers.put(name, value);
             }
         });
         return new MessageBody(
                 encoded.payload(), encoded.contentType(), headers, original.sentAtMillis(), original.key());
-    }
-
-    void checkBatch(int messages, long bytes) {
-        if (bytes > maxBatchBytes || messages > MAX_BATCH_MESSAGES) {
-            throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message " + messages
-                    + " on: it has up to " + MAX_BATCH_MESSAGES + " messages, of up to " + maxBatchBytes
-                    + " bytes in total (maxBatchBytes); nothing was sent: split the batch");
-        }
     }
 
     /**

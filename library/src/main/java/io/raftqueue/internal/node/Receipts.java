@@ -53,26 +53,31 @@ final class Receipts {
      * @throws IllegalArgumentException if the receipt was not issued by this cluster
      */
     ParsedReceipt read(String receipt) {
+        ParsedReceipt parsed = parse(receipt);
+        if (parsed == null) {
+            String truncated = receipt.length() > 80 ? receipt.substring(0, 80) + "…" : receipt;
+            throw new IllegalArgumentException(
+                    "\"" + truncated + "\" is not a receipt of this cluster: pass it exactly as the lease returned it");
+        }
+        return parsed;
+    }
+
+    /** Returns null if the receipt was not issued by this cluster. */
+    @Nullable
+    ParsedReceipt parse(String receipt) {
         byte[] bytes;
         try {
             bytes = Base64.getUrlDecoder().decode(receipt);
-        } catch (IllegalArgumentException e) {
-            throw unknown(receipt, e);
+        } catch (IllegalArgumentException notBase64) {
+            return null;
         }
         boolean wellFormed = bytes.length == ID_BYTES + MAC_BYTES && bytes[0] == VERSION && secret.getAsLong() != 0;
         if (!wellFormed
                 || !MessageDigest.isEqual(computeMac(bytes), Arrays.copyOfRange(bytes, ID_BYTES, bytes.length))) {
-            throw unknown(receipt, null);
+            return null;
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 1, ID_BYTES - 1);
         return new ParsedReceipt(in.getLong(), new Delivery(in.getLong(), in.getLong()));
-    }
-
-    private static IllegalArgumentException unknown(String receipt, @Nullable IllegalArgumentException cause) {
-        String truncated = receipt.length() > 80 ? receipt.substring(0, 80) + "…" : receipt;
-        return new IllegalArgumentException(
-                "\"" + truncated + "\" is not a receipt of this cluster: pass it exactly as the lease returned it",
-                cause);
     }
 
     private byte[] computeMac(byte[] bytes) {

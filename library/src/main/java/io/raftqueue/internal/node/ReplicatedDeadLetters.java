@@ -133,7 +133,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         for (int from = 0; from < ids.size(); from += DeliveryCommand.MAX_DEAD_LETTERS) {
             List<CompletableFuture<Result>> results =
                     ids.subList(from, Math.min(ids.size(), from + DeliveryCommand.MAX_DEAD_LETTERS)).stream()
-                            .map(id -> queue.submit(command.apply(id)))
+                            .map(id -> queue.propose(command.apply(id)))
                             .toList();
             for (CompletableFuture<Result> result : results) {
                 count += nextBatch(count, verb, () -> affected(Calls.await(result)));
@@ -150,13 +150,13 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
     }
 
     private long purgeNext() {
-        Result result = Calls.await(queue.submit(new DeliveryCommand.PurgeDead(queue.name())));
+        Result result = Calls.await(queue.propose(new DeliveryCommand.PurgeDead(queue.name())));
         return result instanceof Result.Purged purged ? purged.count() : 0;
     }
 
     private int submitRequeue(DeliveryCommand command) {
         queue.checkOpen();
-        return Calls.await(queue.submit(command)) instanceof Result.Requeued requeued ? requeued.count() : 0;
+        return Calls.await(queue.propose(command)) instanceof Result.Requeued requeued ? requeued.count() : 0;
     }
 
     @Override
@@ -166,7 +166,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
             return id > 0 && isDead(id) && queue.delete(id);
         }
         queue.checkOpen();
-        Result result = Calls.await(queue.submit(new DeliveryCommand.Delete(queue.name(), id, true)));
+        Result result = Calls.await(queue.propose(new DeliveryCommand.Delete(queue.name(), id, true)));
         return result instanceof Result.Deleted deleted && deleted.existed();
     }
 

@@ -6,6 +6,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
+import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeListener;
@@ -21,6 +22,8 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
+import io.raftqueue.SendResult;
+import io.raftqueue.Sends;
 import io.raftqueue.Tracing;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
@@ -40,15 +43,18 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteReplica;
 import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.tls.NodeTls;
@@ -65,6 +71,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -102,6 +109,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     private @Nullable ClientService clientService;
 
     final Workers workers;
+    private final RawQueues rawQueues = new ReplicatedRawQueues(this);
 
     private final List<Runnable> whenClosed = new CopyOnWriteArrayList<>();
     private final Lifecycle lifecycle = new Lifecycle();
@@ -231,6 +239,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     @Override
+    public RawQueues rawQueues() {
+        return rawQueues;
+    }
+
+    @Override
     public synchronized ClientService clientService() {
         ClientService service = clientService;
         if (service == null) {
@@ -250,6 +263,37 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         Objects.requireNonNull(codec, "codec");
         var payloads = new Payloads<>(name, codec, options, traces);
         return new ReplicatedQueue<>(this, name, payloads, options.deadline(), new HandleState(name, this, afterClose));
+    }
+
+    @Override
+    public List<SendResult> sendAtomically(Consumer<Sends> sends) {
+        List<TargetedSend> all = CollectedSends.collect(this, false, sends);
+        return all.isEmpty() ? List.of() : results(all, Calls.await(submitMany(all)));
+    }
+
+    @Override
+    public CompletableFuture<List<SendResult>> sendAtomicallyAsync(Consumer<Sends> sends) {
+        return Calls.orFailed(() -> {
+            List<TargetedSend> all = CollectedSends.collect(this, false, sends);
+            return all.isEmpty()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : Calls.completeOn(submitMany(all), result -> results(all, result), threads);
+        });
+    }
+
+    private CompletableFuture<Result> submitMany(List<TargetedSend> sends) {
+        checkRunning();
+        String excess = CollectedSends.excess(sends);
+        if (excess != null) {
+            throw new MessageTooLargeException(excess);
+        }
+        workers.onCommand();
+        return backend.submit(new SendingCommand.SendMany(sends.get(0).queue(), sends), deadline(options.deadline()));
+    }
+
+    private List<SendResult> results(List<TargetedSend> sends, Result result) {
+        int atFault = result instanceof Result.Refused refused ? Math.max(0, refused.at()) : 0;
+        return SendResults.of(this, sends.get(atFault).queue(), result);
     }
 
     @Override
@@ -289,7 +333,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 stats.purged(),
                 stats.putBack(),
                 stats.refused(),
-                QueueSetting.settings(stats.settings()::get),
+                SettingValues.toPublic(stats.settings()),
                 stats.deliveries().failed(),
                 backend.refusesLeases(stats));
     }
@@ -538,7 +582,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     QueueSettings settings(String queue) {
-        return QueueSetting.settings(settingValues(queue)::get);
+        return SettingValues.toPublic(settingValues(queue));
     }
 
     ReplicatedQueueStats.Settings settingValues(String queue) {
@@ -588,7 +632,11 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                         + ": the limit on idempotency keys is reached; send without a key, or retry when "
                         + "older keys have expired");
             case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
-            case NO_SUCH_QUEUE, LEASED, NO_SUCH_SESSION, REQUEST_OVER, PASSED_OVER ->
+            case TOO_LARGE ->
+                new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")
+                        + " is larger than the " + settings(queue).maxMessageBytes() + " bytes that queue " + queue
+                        + " accepts (its setting maxMessageBytes); send a reference, or raise the limit");
+            default ->
                 throw new IllegalStateException(
                         "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
         };

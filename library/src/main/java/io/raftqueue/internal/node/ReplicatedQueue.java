@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.BatchHandler;
+import io.raftqueue.Cancellation;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.DeadLetters;
 import io.raftqueue.Deliveries;
@@ -14,8 +15,8 @@ import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.TakenMessages;
@@ -30,13 +31,12 @@ import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.Work;
 import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.SendingCommand;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.queue.SendingCommand.SendMode;
 import io.raftqueue.internal.spi.RefusedRequest;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
@@ -56,7 +56,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,55 +74,48 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     final ReplicatedNode node;
     private final String name;
     private final Payloads<T> payloads;
-    private final long timeoutNanos;
     private final HandleState handle;
-    /** Completes the futures of sends. */
-    private final Executor completionExecutor;
-
+    private final View view;
+    final SendCommands<T> sendCommands;
     final Leases<T> leases;
     final LimitedWarnings undecodable = new LimitedWarnings(1, LOG::warn);
 
-    /** Tags this handle's commands with the client's session and request number, if it supplied them. */
-    private final Supplier<UnaryOperator<Command>> numbering;
-
-    /** How this handle's workers lease. */
-    private final FetchMode workerMode;
-
-    /** Supplies the name that is recorded with this handle's leases, or null for none. */
-    private final Supplier<@Nullable String> consumer;
+    /**
+     * What differs between the views of one handle.
+     *
+     * @param completionExecutor completes the futures of sends
+     * @param workerMode how workers lease
+     * @param consumer supplies the name that is recorded with leases, or null for none
+     * @param numbering tags commands with the client's session and request number, if it supplied them
+     */
+    private record View(
+            long timeoutNanos,
+            Executor completionExecutor,
+            FetchMode workerMode,
+            Supplier<@Nullable String> consumer,
+            Supplier<UnaryOperator<Command>> numbering) {}
 
     ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, Duration timeout, HandleState handle) {
         this(
                 node,
                 name,
                 payloads,
-                timeout,
                 handle,
-                node.threads,
-                FetchMode.LEASE,
-                () -> ProcessName.VALUE,
-                UnaryOperator::identity);
+                new View(
+                        timeout.toNanos(),
+                        node.threads,
+                        FetchMode.LEASE,
+                        () -> ProcessName.VALUE,
+                        UnaryOperator::identity));
     }
 
-    private ReplicatedQueue(
-            ReplicatedNode node,
-            String name,
-            Payloads<T> payloads,
-            Duration timeout,
-            HandleState handle,
-            Executor completionExecutor,
-            FetchMode workerMode,
-            Supplier<@Nullable String> consumer,
-            Supplier<UnaryOperator<Command>> numbering) {
-        this.consumer = consumer;
-        this.workerMode = workerMode;
-        this.numbering = numbering;
+    private ReplicatedQueue(ReplicatedNode node, String name, Payloads<T> payloads, HandleState handle, View view) {
         this.node = node;
         this.name = name;
         this.payloads = payloads;
-        this.timeoutNanos = timeout.toNanos();
         this.handle = handle;
-        this.completionExecutor = completionExecutor;
+        this.view = view;
+        this.sendCommands = new SendCommands<>(node, name, payloads);
         this.leases = new Leases<>(this, node);
     }
 
@@ -144,12 +136,17 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public long send(T payload, SendOptions options) {
-        return ids(Calls.await(submitSend(payload, options))).get(0);
+        return ids(Calls.await(proposeSend(payload, options, null))).get(0);
     }
 
     @Override
     public List<Long> sendAll(Collection<? extends T> payloads) {
-        return ids(Calls.await(submitSendAll(payloads, payload -> SendOptions.none())));
+        return sendAll(payloads, payload -> SendOptions.none());
+    }
+
+    @Override
+    public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
+        return ids(Calls.await(proposeSendAll(payloads, optionsFor, null)));
     }
 
     @Override
@@ -159,120 +156,108 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public CompletableFuture<Long> sendAsync(T payload, SendOptions options) {
-        return async(() -> submitSend(payload, options), result -> ids(result).get(0));
+        return async(
+                () -> proposeSend(payload, options, null), result -> ids(result).get(0));
     }
 
     @Override
     public CompletableFuture<List<Long>> sendAllAsync(Collection<? extends T> payloads) {
-        return async(() -> submitSendAll(payloads, payload -> SendOptions.none()), this::ids);
-    }
-
-    /** Reports a rejection before submission through the future as well. */
-    private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> response) {
-        return async(() -> {
-            CompletableFuture<Result> result = call.get();
-            // A failure callback may log, and therefore block.
-            Executor where =
-                    task -> (result.isCompletedExceptionally() ? node.threads : completionExecutor).execute(task);
-            return Calls.completeOn(result, response, where);
-        });
-    }
-
-    private static <R> CompletableFuture<R> async(Supplier<CompletableFuture<R>> call) {
-        try {
-            return call.get();
-        } catch (RaftQueueException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    private CompletableFuture<Result> submitSend(T payload, SendOptions options) {
-        handle.checkOpen();
-        MessageBody body = payloads.encode(payload, options);
-        boolean plain = options.key() == null
-                && options.group() == null
-                && options.delay() == null
-                && options.timeToLive() == null;
-        return submit(
-                plain
-                        ? new Command.Send(name, body)
-                        : new SendingCommand.SendEach(name, List.of(sending(body, options))));
-    }
-
-    private SendingCommand.OutgoingMessage sending(MessageBody body, SendOptions options) {
-        return sending(body, options, 0);
-    }
-
-    private SendingCommand.OutgoingMessage sending(MessageBody body, SendOptions options, int number) {
-        long delay = options.delay() == null ? -1 : QueueSetting.millis(options.delay());
-        long timeToLive = options.timeToLive() == null ? -1 : QueueSetting.millis(options.timeToLive());
-        if (!node.stateMachineValidates()
-                && node.settingValues(name).expiresBeforeDelivery(options.group() != null, delay, timeToLive)) {
-            throw node.expiresBeforeDelivery(name, number);
-        }
-        return new SendingCommand.OutgoingMessage(body, delay, timeToLive);
-    }
-
-    /** Returns the ids of the sent messages. */
-    private List<Long> ids(Result result) {
-        if (result instanceof Result.Sent sent) {
-            return LongStream.range(sent.firstId(), sent.firstId() + sent.count())
-                    .boxed()
-                    .toList();
-        } else if (result instanceof Result.SentEach sent) {
-            return sent.ids();
-        }
-        throw node.rejection(name, result);
-    }
-
-    @Override
-    public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return ids(Calls.await(submitSendAll(payloads, optionsFor)));
+        return sendAllAsync(payloads, payload -> SendOptions.none());
     }
 
     @Override
     public CompletableFuture<List<Long>> sendAllAsync(
             Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return async(() -> submitSendAll(payloads, optionsFor), this::ids);
+        return async(() -> proposeSendAll(payloads, optionsFor, null), this::ids);
     }
 
-    private CompletableFuture<Result> submitSendAll(
+    @Override
+    public SendResult submit(T payload, SendOptions options) {
+        return results(Calls.await(proposeSend(payload, options, SendMode.DEFAULT)))
+                .get(0);
+    }
+
+    @Override
+    public CompletableFuture<SendResult> submitAsync(T payload, SendOptions options) {
+        return async(
+                () -> proposeSend(payload, options, SendMode.DEFAULT),
+                result -> results(result).get(0));
+    }
+
+    @Override
+    public List<SendResult> submitAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
+        return results(Calls.await(proposeSendAll(payloads, optionsFor, SendMode.DEFAULT)));
+    }
+
+    @Override
+    public CompletableFuture<List<SendResult>> submitAllAsync(
             Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        handle.checkOpen();
-        var all = new EncodedMessages.Collector();
-        long bytes = 0;
-        for (T payload : payloads) {
-            SendOptions options = optionsFor.apply(payload);
-            int number = all.size() + 1;
-            MessageBody body = this.payloads.encode(payload, options, number);
-            bytes += body.payload().length;
-            this.payloads.checkBatch(number, bytes);
-            all.add(sending(body, options, number));
-        }
-        return all.size() == 0
-                ? CompletableFuture.completedFuture(new Result.SentEach(List.of()))
-                : submit(all.toCommand(name));
+        return async(() -> proposeSendAll(payloads, optionsFor, SendMode.DEFAULT), this::results);
     }
 
-    /** Encodes a message for this queue that is sent atomically with an ack. */
-    SendingCommand.TargetedSend to(T payload, SendOptions options) {
-        if (options.key() != null) {
-            throw new IllegalArgumentException(
-                    "a message sent with an ack has no key: the ack is applied only once, and so are its sends");
+    private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> response) {
+        return Calls.orFailed(() -> {
+            CompletableFuture<Result> result = call.get();
+            // A failure callback may log, and therefore block.
+            Executor where =
+                    task -> (result.isCompletedExceptionally() ? node.threads : view.completionExecutor).execute(task);
+            return Calls.completeOn(result, response, where);
+        });
+    }
+
+    private CompletableFuture<Result> proposeSend(T payload, SendOptions options, @Nullable SendMode mode) {
+        handle.checkOpen();
+        return propose(sendCommands.one(payload, options, mode));
+    }
+
+    private CompletableFuture<Result> proposeSendAll(
+            Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor, @Nullable SendMode mode) {
+        handle.checkOpen();
+        Command command = sendCommands.all(payloads, optionsFor, mode);
+        return command == null ? CompletableFuture.completedFuture(new Result.SentEach(List.of())) : propose(command);
+    }
+
+    private List<Long> ids(Result result) {
+        return SendResults.ids(node, name, result);
+    }
+
+    private List<SendResult> results(Result result) {
+        return SendResults.of(node, name, result);
+    }
+
+    @Override
+    public Cancellation cancel(String messageName) {
+        handle.checkOpen();
+        Result result = Calls.await(propose(new SendingCommand.Cancel(name, messageName)));
+        if (result instanceof Result.Cancelled cancelled) {
+            return new Cancellation(cancelled.id(), cancelled.leasedId());
         }
-        return new SendingCommand.TargetedSend(name, sending(payloads.encode(payload, options), options));
+        throw node.rejection(name, result);
+    }
+
+    @Override
+    public @Nullable MessageStatus<T> find(String messageName) {
+        var selection = new Selection.Named(messageName);
+        awaitReadBarrier();
+        return new Inspection<>(this, node.backend).find(selection);
+    }
+
+    @Override
+    public @Nullable MessageStatus<T> find(long id) {
+        awaitReadBarrier();
+        return new Inspection<>(this, node.backend).find(id);
     }
 
     @Override
     public CompletableFuture<List<Long>> ackAsync(String receipt, Consumer<Sends> sends) {
-        return async(() -> {
+        return Calls.orFailed(() -> {
             handle.checkOpen();
             return leases.ack(receipt, sends);
         });
     }
 
-    CompletableFuture<Result> submit(Command command) {
-        return submit(command, nextPosition());
+    CompletableFuture<Result> propose(Command command) {
+        return propose(command, nextPosition());
     }
 
     /**
@@ -280,10 +265,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
      * with a given position.
      */
     UnaryOperator<Command> nextPosition() {
-        return numbering.get();
+        return view.numbering.get();
     }
 
-    CompletableFuture<Result> submit(Command command, UnaryOperator<Command> position) {
+    CompletableFuture<Result> propose(Command command, UnaryOperator<Command> position) {
         node.workers.onCommand();
         Command numbered = position.apply(command);
         CompletableFuture<Result> response = node.backend.submit(numbered, deadline());
@@ -321,7 +306,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     long deadline() {
-        return System.nanoTime() + timeoutNanos;
+        return System.nanoTime() + view.timeoutNanos;
     }
 
     @Override
@@ -392,8 +377,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             long waitNanos,
             Executor completionExecutor,
             Function<List<FetchedMessage>, R> converter) {
-        var caller = new Caller<>(handle.lifecycle, max, timeoutNanos, completionExecutor, converter);
-        node.consumers.enter(name, mode.leases() ? mode.named(consumer.get()) : mode, caller, waitNanos);
+        var caller = new Caller<>(handle.lifecycle, max, view.timeoutNanos, completionExecutor, converter);
+        node.consumers.enter(name, mode.leases() ? mode.named(view.consumer.get()) : mode, caller, waitNanos);
         return caller;
     }
 
@@ -466,12 +451,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos) {
-        return fetchAsync(workerMode, max, waitNanos, Runnable::run, leases::deliveries);
+        return fetchAsync(view.workerMode, max, waitNanos, Runnable::run, leases::deliveries);
     }
 
     @Override
     public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement settlement) {
-        return async(() -> {
+        return Calls.orFailed(() -> {
             handle.checkOpen();
             return leases.settle(receipts, settlement);
         });
@@ -502,18 +487,15 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public boolean delete(long id) {
         handle.checkOpen();
         return id > 0
-                && Calls.await(submit(new DeliveryCommand.Delete(name, id))) instanceof Result.Deleted deleted
+                && Calls.await(propose(new DeliveryCommand.Delete(name, id))) instanceof Result.Deleted deleted
                 && deleted.existed();
     }
 
     @Override
     public boolean release(long id) {
         handle.checkOpen();
-        if (node.backend.formatLevel() < CommandCodec.LEVEL_7) {
-            awaitReadBarrier(); // a client learns the cluster's level from a response
-        }
         return id > 0
-                && Calls.await(submit(new DeliveryCommand.MakeReady(name, id))) instanceof Result.Requeued released
+                && Calls.await(propose(new DeliveryCommand.MakeReady(name, id))) instanceof Result.Requeued released
                 && released.count() == 1;
     }
 
@@ -535,7 +517,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public void configure(UnaryOperator<QueueSettings> change) {
         handle.checkOpen();
-        Calls.await(node.configure(name, change, timeoutNanos));
+        Calls.await(node.configure(name, change, view.timeoutNanos));
     }
 
     @Override
@@ -612,7 +594,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     CompletableFuture<Void> putBackAndWait(List<FetchedMessage> taken) {
         CompletableFuture<Void> returned = putBack(taken);
         CompletableFuture<Void> wait = returned.copy();
-        Future<?> end = node.threads.timer.schedule(() -> wait.cancel(false), timeoutNanos, TimeUnit.NANOSECONDS);
+        Future<?> end = node.threads.timer.schedule(() -> wait.cancel(false), view.timeoutNanos, TimeUnit.NANOSECONDS);
         try {
             wait.join();
         } catch (CompletionException | CancellationException e) {
@@ -632,7 +614,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public long purge() {
         handle.checkOpen();
-        Result result = Calls.await(submit(new Command.Purge(name)));
+        Result result = Calls.await(propose(new Command.Purge(name)));
         return result instanceof Result.Purged purged ? purged.count() : 0; // rejected: the queue does not exist
     }
 
@@ -647,64 +629,34 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             throw new IllegalArgumentException(
                     "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }
-        return new ReplicatedQueue<>(
-                node, name, payloads, deadline, handle, completionExecutor, workerMode, consumer, numbering);
+        return with(
+                new View(deadline.toNanos(), view.completionExecutor, view.workerMode, view.consumer, view.numbering));
     }
 
     RaftQueue<T> withInlineCallbacks() {
-        return new ReplicatedQueue<>(
-                node,
-                name,
-                payloads,
-                Duration.ofNanos(timeoutNanos),
-                handle,
-                Runnable::run,
-                workerMode,
-                consumer,
-                numbering);
+        return with(new View(view.timeoutNanos, Runnable::run, view.workerMode, view.consumer, view.numbering));
     }
 
     RaftQueue<T> withWorkerLease(Duration lease) {
-        return new ReplicatedQueue<>(
-                node,
-                name,
-                payloads,
-                Duration.ofNanos(timeoutNanos),
-                handle,
-                completionExecutor,
-                FetchMode.lease(lease),
-                consumer,
-                numbering);
+        return with(new View(
+                view.timeoutNanos, view.completionExecutor, FetchMode.lease(lease), view.consumer, view.numbering));
     }
 
-    ReplicatedQueue<T> withConsumer(@Nullable String consumerName) {
-        return new ReplicatedQueue<>(
-                node,
-                name,
-                payloads,
-                Duration.ofNanos(timeoutNanos),
-                handle,
-                completionExecutor,
-                workerMode,
-                () -> consumerName,
-                numbering);
+    ReplicatedQueue<T> withConsumer(@Nullable String consumer) {
+        return with(
+                new View(view.timeoutNanos, view.completionExecutor, view.workerMode, () -> consumer, view.numbering));
     }
 
     RaftQueue<T> numbered(long session, long request) {
         var positions = new AtomicInteger();
-        return new ReplicatedQueue<>(
-                node,
-                name,
-                payloads,
-                Duration.ofNanos(timeoutNanos),
-                handle,
-                completionExecutor,
-                workerMode,
-                consumer,
-                () -> {
-                    int position = positions.getAndIncrement();
-                    return command -> new ClientCommand(session, request, position, command);
-                });
+        return with(new View(view.timeoutNanos, view.completionExecutor, view.workerMode, view.consumer, () -> {
+            int position = positions.getAndIncrement();
+            return command -> new ClientCommand(session, request, position, command);
+        }));
+    }
+
+    private ReplicatedQueue<T> with(View other) {
+        return new ReplicatedQueue<>(node, name, payloads, handle, other);
     }
 
     @Override

@@ -3,12 +3,17 @@ package io.raftqueue.internal.node;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.ConfigureOptions;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One update of a queue's settings. Only the settings that the user's function modifies are submitted, which preserves
@@ -21,6 +26,9 @@ final class SettingsChange {
     private final UnaryOperator<QueueSettings> change;
     private final long deadline;
 
+    /** See {@link ConfigureOptions#deadLetterQueue}. Known once the user's function has run. */
+    private volatile @Nullable String deadLetterQueue;
+
     SettingsChange(ReplicatedNode node, String queue, UnaryOperator<QueueSettings> change, long timeoutNanos) {
         this.node = node;
         this.queue = queue;
@@ -32,20 +40,41 @@ final class SettingsChange {
         return node.backend
                 .readBarrier(queue, deadline)
                 .thenComposeAsync(upToDate -> propose(), this::runOnNewThread)
-                .thenApply(result -> {
-                    if (result instanceof Result.Configured) {
-                        return null;
-                    } else if (result instanceof Result.Refused refused
-                            && refused.reason() == Result.Refusal.EXPIRES_FIRST) {
-                        throw expiresBeforeDelivery(); // caused by a concurrent change
-                    }
-                    throw node.rejection(queue, result);
-                });
+                .thenAccept(result -> check(node, queue, deadLetterQueue, result));
     }
 
-    private IllegalArgumentException expiresBeforeDelivery() {
-        return new IllegalArgumentException("nothing was changed: a new message of queue " + queue
-                + " would expire before it can be received; its delay must be shorter than its time to live");
+    /**
+     * Throws unless this is the result of a successful change.
+     *
+     * @param target the dead-letter queue that the change sets, or null
+     */
+    static void check(ReplicatedNode node, String queue, @Nullable String target, Result result) {
+        if (result instanceof Result.Configured) {
+            return;
+        }
+        String prefix = "deadLetterQueue of queue " + queue + " cannot be " + target + ": ";
+        String reason = !(result instanceof Result.Refused refused)
+                ? null
+                : switch (refused.reason()) {
+                    case EXPIRES_FIRST -> expiresBeforeDelivery(queue);
+                    case FIFO_FIXED -> "whether queue " + queue + " is a FIFO queue is fixed when it is created";
+                    case TOO_MANY_LABELS ->
+                        "queue " + queue + " would have more than " + QueueMetadata.MAX_LABELS + " labels; remove some";
+                    case NO_DEAD_LETTER_QUEUE -> prefix + "there is no such queue; create it first, by configuring it";
+                    case DEAD_LETTER_KIND -> prefix + "either both or neither must be an SQS FIFO queue";
+                    case DEAD_LETTER_CYCLE -> prefix + "its dead letters would return to it; choose another queue";
+                    default -> null;
+                };
+        throw reason == null ? node.rejection(queue, result) : nothingChanged(reason);
+    }
+
+    private static IllegalArgumentException nothingChanged(String reason) {
+        return new IllegalArgumentException("nothing was changed: " + reason);
+    }
+
+    private static String expiresBeforeDelivery(String queue) {
+        return "a new message of queue " + queue
+                + " would expire before it can be received; its delay must be shorter than its time to live";
     }
 
     private void runOnNewThread(Runnable task) {
@@ -55,13 +84,15 @@ final class SettingsChange {
     private CompletableFuture<Result> propose() {
         QueueSettings current = node.settings(queue);
         QueueSettings updated = change.apply(current);
-        Map<Setting, Long> changed = QueueSetting.values(updated);
-        changed.entrySet().removeAll(QueueSetting.values(current).entrySet());
+        Map<Setting, Long> changed = SettingValues.changed(current, updated);
+        if (!Objects.equals(current.deadLetterQueue(), updated.deadLetterQueue())) {
+            deadLetterQueue = Objects.requireNonNullElse(updated.deadLetterQueue(), "");
+        }
         boolean expiresBeforeDelivery =
                 !updated.timeToLive().isZero() && updated.delay().compareTo(updated.timeToLive()) >= 0;
         if (expiresBeforeDelivery
                 && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
-            throw expiresBeforeDelivery();
+            throw nothingChanged(expiresBeforeDelivery(queue));
         }
         int formatLevel = node.backend.formatLevel();
         Map<Setting, Long> limits =
@@ -69,6 +100,14 @@ final class SettingsChange {
         if (formatLevel == CommandCodec.LEVEL_1 && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member needs both limits together
         }
-        return node.backend.submit(new Command.Configure(queue, changed), deadline);
+        ConfigureOptions options = formatLevel < CommandCodec.LEVEL_7 && deadLetterQueue == null
+                ? null
+                : new ConfigureOptions(
+                        ConfigureOptions.Precondition.NONE,
+                        deadLetterQueue,
+                        Map.of(),
+                        Set.of(),
+                        System.currentTimeMillis());
+        return node.backend.submit(new Command.Configure(queue, changed, options), deadline);
     }
 }

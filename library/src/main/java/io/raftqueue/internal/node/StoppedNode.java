@@ -13,7 +13,7 @@ import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
-import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -104,7 +104,7 @@ public final class StoppedNode implements NodeDirectory {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
             var settings = new TreeMap<String, QueueSettings>();
             for (ReplicatedQueueStats queue : replica.state().allStats()) {
-                settings.put(queue.name(), QueueSetting.settings(queue.settings()::get));
+                settings.put(queue.name(), SettingValues.toPublic(queue.settings()));
             }
             return settings;
         }

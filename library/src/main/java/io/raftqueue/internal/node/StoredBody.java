@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,9 @@ record StoredBody(StoredMessage message, MessageBody body) {
         StoredMessage message = found;
         while (true) {
             try {
-                return new StoredBody(message, backend.body(message.bodyQueue(), message.body()));
+                MessageBody body = backend.body(message.bodyQueue(), message.body());
+                boolean nameless = message.lostName() && message.state() != StoredState.LEASED;
+                return new StoredBody(message, nameless ? withoutName(body) : body);
             } catch (RuntimeException e) {
                 StoredMessage current = find(backend, queue, queueUid, states, found.id());
                 if (current == null) {
@@ -40,6 +43,13 @@ record StoredBody(StoredMessage message, MessageBody body) {
                 message = current;
             }
         }
+    }
+
+    /** A listing shows a name only once among waiting messages, and an export must not replace one by the other. */
+    private static MessageBody withoutName(MessageBody body) {
+        var headers = new TreeMap<>(body.headers());
+        headers.remove(MessageBody.NAME);
+        return body.withHeaders(headers);
     }
 
     private static @Nullable StoredMessage find(

@@ -161,6 +161,22 @@ final class Backlog {
         return Math.min(count, max);
     }
 
+    /** Returns an upper bound on the bytes of the first {@code count} messages, consistent with {@link #countFitting}. */
+    long maxBytesOfFirst(long count) {
+        long bytes = 0;
+        long remaining = count;
+        for (BacklogBucket bucket : buckets) {
+            if (remaining == 0) {
+                break;
+            }
+            long messages = Math.min(remaining, bucket.count);
+            boolean exact = messages == bucket.count && !bucket.partial && bucket.holes == 0;
+            bytes += exact ? bucket.bytes : messages * bucket.maxMessageBytes;
+            remaining -= messages;
+        }
+        return bytes;
+    }
+
     /** Removes {@code count} messages from the head. They must exist and have no holes between them. */
     void remove(long count) {
         remove(count, false);

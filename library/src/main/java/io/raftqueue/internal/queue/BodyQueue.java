@@ -88,6 +88,10 @@ final class BodyQueue {
         gaps.put(from, new Gap(mergedCount, mergedBytes));
     }
 
+    int gapCount() {
+        return gaps.size();
+    }
+
     /** @param next the number of the next body */
     void write(WireWriter out, long next) {
         out.putVarint(next - first);

@@ -76,6 +76,11 @@ public record ClientCommand(long session, long request, int position, Command co
     }
 
     @Override
+    public boolean isInternal() {
+        return true;
+    }
+
+    @Override
     public int bodies() {
         return command.bodies();
     }

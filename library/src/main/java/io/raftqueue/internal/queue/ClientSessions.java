@@ -101,6 +101,10 @@ final class ClientSessions {
     private static int weight(Result result) {
         if (result instanceof Result.SentEach sent) {
             return sent.ids().size();
+        } else if (result instanceof Result.Outcomes sent) {
+            return sent.outcomes().size();
+        } else if (result instanceof Result.Runs runs) {
+            return runs.parts().size();
         }
         return result instanceof Result.Settled settled ? 1 + settled.stale().size() : 1;
     }

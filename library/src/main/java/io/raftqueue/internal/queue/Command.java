@@ -28,12 +28,26 @@ public sealed interface Command
                 Command.DeleteQueue,
                 ClientCommand,
                 DeliveryCommand,
+                MoveDeadLetters,
                 SendingCommand {
     /** Returns the name of the target queue. */
     String queue();
 
     /** Returns the command without its {@link ClientCommand} wrapper, if any. */
     default Command unwrap() {
+        return this;
+    }
+
+    /** Whether only a node itself may submit the command. */
+    default boolean isInternal() {
+        return false;
+    }
+
+    /**
+     * Returns the command without the optional parts that need level 7, so that takes and leases keep working during a
+     * rolling upgrade.
+     */
+    default Command withoutOptionalParts() {
         return this;
     }
 
@@ -181,8 +195,9 @@ public sealed interface Command
      * ready.
      *
      * @param maxBytes a soft limit on the total payload bytes; 0 for no limit
+     * @param multiRun whether the result may be {@link Result.Runs}; otherwise it ends at the first gap in the ids
      */
-    record Take(String queue, int max, long maxBytes) implements Command {
+    record Take(String queue, int max, long maxBytes, boolean multiRun) implements Command {
         public Take {
             if (max < 1) {
                 throw new IllegalArgumentException("a Take from queue " + queue + " asks for " + max + " messages");
@@ -197,15 +212,24 @@ public sealed interface Command
             this(queue, max, 0);
         }
 
+        public Take(String queue, int max, long maxBytes) {
+            this(queue, max, maxBytes, false);
+        }
+
+        @Override
+        public Command withoutOptionalParts() {
+            return new Take(queue, max, maxBytes);
+        }
+
         @Override
         public CommandTag tag() {
-            return maxBytes == 0 ? CommandTag.TAKE : CommandTag.TAKE_BYTES;
+            return multiRun ? CommandTag.TAKE_RUNS : maxBytes == 0 ? CommandTag.TAKE : CommandTag.TAKE_BYTES;
         }
 
         @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(max);
-            if (maxBytes > 0) {
+            if (maxBytes > 0 || multiRun) {
                 out.accept(maxBytes);
             }
         }
@@ -214,9 +238,13 @@ public sealed interface Command
             return new Take(queue, in.getSmallNumber("messages to take"), in.getNumber("bytes to take"));
         }
 
+        static Command readMultiRun(String queue, WireReader in, Bodies bodies) {
+            return new Take(queue, in.getSmallNumber("messages to take"), in.getNumber("bytes to take"), true);
+        }
+
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
-            return batch.deliveries.mayDeliver(queue) ? queue.take(max, maxBytes, batch) : queue.emptyTake();
+            return batch.deliveries.take(queue, this, batch);
         }
     }
 
@@ -328,9 +356,17 @@ public sealed interface Command
     /**
      * Creates the queue if needed and changes the given settings atomically. Existing messages are kept. The other
      * settings are left alone, because they may have changed since the caller read them.
+     *
+     * @param options null before level 7
      */
-    record Configure(String queue, Map<Setting, Long> settings) implements Command {
+    record Configure(
+            String queue,
+            Map<Setting, Long> settings,
+            @Nullable ConfigureOptions options) implements Command {
         public Configure {
+            if (options == null && settings.containsKey(Setting.FIFO)) {
+                throw new IllegalArgumentException("queue " + queue + " can be made FIFO only when it is created");
+            }
             settings = Collections.unmodifiableMap(
                     settings.isEmpty() ? new EnumMap<>(Setting.class) : new EnumMap<>(settings));
             for (Map.Entry<Setting, Long> item : settings.entrySet()) {
@@ -340,6 +376,10 @@ public sealed interface Command
                             + setting.min() + " to " + setting.max() + ", not " + item.getValue());
                 }
             }
+        }
+
+        public Configure(String queue, Map<Setting, Long> settings) {
+            this(queue, settings, null);
         }
 
         /** Sets the non-null limits; 0 means unlimited. */
@@ -365,12 +405,14 @@ public sealed interface Command
 
         /** Whether exactly the two limits are set, which is the only form that the first release supports. */
         private boolean setsBothLimitsOnly() {
-            return settings.keySet().equals(EnumSet.of(Setting.MAX_MESSAGES, Setting.MAX_BYTES));
+            return options == null && settings.keySet().equals(EnumSet.of(Setting.MAX_MESSAGES, Setting.MAX_BYTES));
         }
 
         @Override
         public CommandTag tag() {
-            return setsBothLimitsOnly() ? CommandTag.CONFIGURE : CommandTag.CONFIGURE_SOME;
+            return options != null
+                    ? CommandTag.CONFIGURE_WITH_OPTIONS
+                    : setsBothLimitsOnly() ? CommandTag.CONFIGURE : CommandTag.CONFIGURE_SOME;
         }
 
         @Override
@@ -393,9 +435,35 @@ public sealed interface Command
                     out.accept(value);
                 });
             }
+            if (options != null) {
+                options.writeNumbers(out);
+            }
+        }
+
+        @Override
+        public void forEachOtherQueue(Consumer<String> out) {
+            String target = options == null ? null : options.target();
+            if (target != null) {
+                out.accept(target);
+            }
+        }
+
+        @Override
+        public void writeTexts(Consumer<String> out) {
+            if (options != null) {
+                options.writeTexts(out);
+            }
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
+            return new Configure(queue, readSettings(in));
+        }
+
+        static Command readWithOptions(String queue, WireReader in, Bodies bodies) {
+            return new Configure(queue, readSettings(in), ConfigureOptions.read(in));
+        }
+
+        private static Map<Setting, Long> readSettings(WireReader in) {
             int count = (int) in.getVarint(0, Setting.values().length, "number of settings");
             var settings = new EnumMap<Setting, Long>(Setting.class);
             long previous = 0;
@@ -408,27 +476,23 @@ public sealed interface Command
                 settings.put(setting, in.getNumber("setting " + setting));
                 previous = number;
             }
-            return new Configure(queue, settings);
+            return settings;
         }
 
+        /** With options, the queue is created only after they have been checked. */
         @Override
         public boolean createsQueue() {
-            return true;
+            return options == null;
         }
 
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
-            ReplicatedQueueStats.Settings updated = queue.settings().with(settings);
-            boolean changesTimes = settings.containsKey(Setting.DELAY) || settings.containsKey(Setting.TIME_TO_LIVE);
-            if (changesTimes
-                    && updated.expiresBeforeDelivery(false, -1, -1)
-                    && batch.queues.rules().checksTimes()) {
-                return new Result.Refused(Result.Refusal.EXPIRES_FIRST);
-            }
-            long window = queue.setting(Setting.DEDUPLICATION_WINDOW);
-            queue.setSettings(updated);
-            batch.sends.keys.windowChanged(queue, window, batch.time);
-            return new Result.Configured();
+            return ConfigureRules.apply(this, queue, batch);
+        }
+
+        @Override
+        public Result resultForMissingQueue(BatchContext batch) {
+            return ConfigureRules.apply(this, null, batch);
         }
     }
 

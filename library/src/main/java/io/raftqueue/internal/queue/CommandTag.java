@@ -36,12 +36,20 @@ enum CommandTag {
     DELETE_DEAD(22, 6, (queue, in, bodies) -> new DeliveryCommand.Delete(queue, in.getNumber("id"), true)),
     EXTEND_DEFAULT(23, 6, DeliveryCommand.Extend::readWithDefaultLease),
     CLIENT_COMMAND(24, 6, ClientCommand::read),
-    LEASE_NAMED(25, 7, DeliveryCommand.Lease::readNamed),
+    LEASE_WITH_OPTIONS(25, 7, DeliveryCommand.Lease::readWithOptions),
     MAKE_READY(26, 7, (queue, in, bodies) -> new DeliveryCommand.MakeReady(queue, in.getNumber("id"))),
     REQUEUE_EDITED(
             27,
             7,
-            (queue, in, bodies) -> new DeliveryCommand.RequeueEdited(queue, in.getNumber("id"), bodies.next(in)));
+            (queue, in, bodies) -> new DeliveryCommand.RequeueEdited(queue, in.getNumber("id"), bodies.next(in))),
+    TAKE_RUNS(28, 7, Command.Take::readMultiRun),
+    SEND_EACH_WITH_MODE(29, 7, SendingCommand.SendEach::readWithMode),
+    ACK_AND_SEND_SCHEDULED(30, 7, SendingCommand.AckAndSend::readScheduled),
+    SEND_MANY(31, 7, SendingCommand.SendMany::read),
+    CANCEL(32, 7, SendingCommand.Cancel::read),
+    CONFIGURE_WITH_OPTIONS(33, 7, Command.Configure::readWithOptions),
+    SET_LEASE(34, 7, DeliveryCommand.Extend::readExact),
+    MOVE_DEAD_LETTERS(35, 7, MoveDeadLetters::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

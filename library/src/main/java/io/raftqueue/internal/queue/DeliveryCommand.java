@@ -64,9 +64,11 @@ public sealed interface DeliveryCommand extends Command {
      * other consumers until the lease expires.
      *
      * @param maxBytes a soft limit on the total payload bytes; 0 for no limit
-     * @param leaseMillis the lease duration; 0 to use the queue's setting
+     * @param leaseMillis the lease duration; 0 to use the queue's setting, or {@link #INSTANT}
      * @param secret becomes the receipt secret if the state has none yet; 0 if the sender knows that it has one
      * @param consumer the name that operators see as the holder of the messages, or null
+     * @param multiRun whether the result may be {@link Result.Runs}; otherwise it ends at the first gap in the ids
+     * @param epochMillis the sender's wall clock, to record and report the messages' first delivery; 0 for neither
      */
     record Lease(
             String queue,
@@ -74,7 +76,17 @@ public sealed interface DeliveryCommand extends Command {
             long maxBytes,
             long leaseMillis,
             long secret,
-            @Nullable String consumer) implements DeliveryCommand {
+            @Nullable String consumer,
+            boolean multiRun,
+            long epochMillis)
+            implements DeliveryCommand {
+        /** A lease that expires in the same step. The delivery counts, and can be settled until the next one. */
+        public static final long INSTANT = -1;
+
+        public Lease(String queue, int max, long maxBytes, long leaseMillis, long secret, @Nullable String consumer) {
+            this(queue, max, maxBytes, leaseMillis, secret, consumer, false, 0);
+        }
+
         public Lease(String queue, int max, long maxBytes, long leaseMillis, long secret) {
             this(queue, max, maxBytes, leaseMillis, secret, null);
         }
@@ -83,34 +95,44 @@ public sealed interface DeliveryCommand extends Command {
             if (consumer != null) {
                 ConsumerName.checked(consumer);
             }
-            if (max < 1 || maxBytes < 0 || secret < 0) {
+            if (max < 1 || maxBytes < 0 || secret < 0 || epochMillis < 0) {
                 throw new IllegalArgumentException("a Lease from queue " + queue + " asks for " + max + " messages of "
                         + maxBytes + " bytes with secret " + (secret < 0 ? "below 0" : "given"));
             }
-            if (leaseMillis != 0 && (leaseMillis < Setting.LEASE.min() || leaseMillis > Setting.LEASE.max())) {
+            if (leaseMillis != 0
+                    && leaseMillis != INSTANT
+                    && (leaseMillis < Setting.LEASE.min() || leaseMillis > Setting.LEASE.max())) {
                 throw new IllegalArgumentException("a lease from queue " + queue + " lasts " + Setting.LEASE.min()
                         + " to " + Setting.LEASE.max() + " ms, not " + leaseMillis);
             }
         }
 
-        @Override
-        public CommandTag tag() {
-            return consumer == null ? CommandTag.LEASE : CommandTag.LEASE_NAMED;
+        private boolean hasOptions() {
+            return consumer != null || multiRun || epochMillis > 0 || leaseMillis == INSTANT;
         }
 
         @Override
-        public void writeTexts(Consumer<String> out) {
-            if (consumer != null) {
-                out.accept(consumer);
-            }
+        public CommandTag tag() {
+            return hasOptions() ? CommandTag.LEASE_WITH_OPTIONS : CommandTag.LEASE;
         }
 
         @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(max);
             out.accept(maxBytes);
-            out.accept(leaseMillis);
+            out.accept(hasOptions() ? leaseMillis + 1 : leaseMillis);
             out.accept(secret);
+            if (hasOptions()) {
+                out.accept(multiRun ? 1 : 0);
+                out.accept(epochMillis);
+            }
+        }
+
+        @Override
+        public void writeTexts(Consumer<String> out) {
+            if (hasOptions()) {
+                out.accept(consumer == null ? "" : consumer);
+            }
         }
 
         static Lease read(String queue, WireReader in, Bodies bodies) {
@@ -122,18 +144,21 @@ public sealed interface DeliveryCommand extends Command {
                     in.getNumber("secret"));
         }
 
-        static Lease readNamed(String queue, WireReader in, Bodies bodies) {
-            return read(queue, in, bodies).withConsumer(in.getString(ConsumerName.MAX_LENGTH, "name of a consumer"));
+        static Lease readWithOptions(String queue, WireReader in, Bodies bodies) {
+            int max = in.getSmallNumber("messages to lease");
+            long maxBytes = in.getNumber("bytes to lease");
+            long leaseMillis = in.getNumber("lease") - 1;
+            long secret = in.getNumber("secret");
+            boolean multiRun = in.getFlag();
+            long epochMillis = in.getNumber("time of a lease");
+            String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
+            return new Lease(
+                    queue, max, maxBytes, leaseMillis, secret, name.isEmpty() ? null : name, multiRun, epochMillis);
         }
 
-        /** Returns the command without a consumer name, if it is a lease, for members that cannot store one. */
-        public static Command unnamed(Command command) {
-            return command instanceof Lease lease ? lease.withConsumer(null) : command;
-        }
-
-        /** Returns a copy with the given consumer name. */
-        public Lease withConsumer(@Nullable String name) {
-            return new Lease(queue, max, maxBytes, leaseMillis, secret, name);
+        @Override
+        public Command withoutOptionalParts() {
+            return new Lease(queue, max, maxBytes, leaseMillis, secret);
         }
 
         @Override
@@ -268,14 +293,20 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
-     * Extends leases to {@code leaseMillis} from now. Never shortens a lease.
+     * Extends leases to {@code leaseMillis} from now.
      *
      * @param leaseMillis -1 to use the queue's setting
+     * @param exact whether a lease may also be shortened. With 0 it then expires in the same step
      */
-    record Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis) implements SettleCommand {
+    record Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis, boolean exact)
+            implements SettleCommand {
+        public Extend(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis) {
+            this(queue, queueUid, deliveries, leaseMillis, false);
+        }
+
         public Extend {
             deliveries = checked(queue, deliveries);
-            if (leaseMillis < -1 || leaseMillis > Setting.LEASE.max()) {
+            if (leaseMillis < (exact ? 0 : -1) || leaseMillis > Setting.LEASE.max()) {
                 throw new IllegalArgumentException("a lease from queue " + queue + " is extended by up to "
                         + Setting.LEASE.max() + " ms, not " + leaseMillis);
             }
@@ -283,7 +314,7 @@ public sealed interface DeliveryCommand extends Command {
 
         @Override
         public CommandTag tag() {
-            return leaseMillis < 0 ? CommandTag.EXTEND_DEFAULT : CommandTag.EXTEND;
+            return exact ? CommandTag.SET_LEASE : leaseMillis < 0 ? CommandTag.EXTEND_DEFAULT : CommandTag.EXTEND;
         }
 
         @Override
@@ -296,6 +327,10 @@ public sealed interface DeliveryCommand extends Command {
 
         static Command read(String queue, WireReader in, Bodies bodies) {
             return new Extend(queue, CommandCodec.readUid(in), readDeliveries(in), in.getNumber("lease"));
+        }
+
+        static Command readExact(String queue, WireReader in, Bodies bodies) {
+            return new Extend(queue, CommandCodec.readUid(in), readDeliveries(in), in.getNumber("lease"), true);
         }
 
         static Command readWithDefaultLease(String queue, WireReader in, Bodies bodies) {
@@ -479,23 +514,16 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(queueUid);
-            out.accept(rewritten.size());
-            for (Rewritten item : rewritten) {
-                out.accept(item.id());
-                out.accept(item.bodyQueue());
-                out.accept(item.body());
-            }
+            Rewritten.writeAll(rewritten, out);
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            long uid = CommandCodec.readUid(in);
-            int count = bodies.count(in);
-            List<Rewritten> rewritten = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                rewritten.add(new Rewritten(
-                        in.getNumber("id"), in.getNumber("body queue"), in.getNumber("id of a body"), bodies.next(in)));
-            }
-            return new Rewrite(queue, uid, rewritten);
+            return new Rewrite(queue, CommandCodec.readUid(in), Rewritten.readAll(in, bodies));
+        }
+
+        @Override
+        public boolean isInternal() {
+            return true;
         }
 
         @Override
@@ -533,13 +561,37 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /** The body of a message or of its error text, with its previous log location. */
-    record Rewritten(long id, long bodyQueue, long body, MessageBody content) {}
+    record Rewritten(long id, long bodyQueue, long body, MessageBody content) {
+        static void writeAll(List<Rewritten> items, LongConsumer out) {
+            out.accept(items.size());
+            for (Rewritten item : items) {
+                out.accept(item.id());
+                out.accept(item.bodyQueue());
+                out.accept(item.body());
+            }
+        }
+
+        static List<Rewritten> readAll(WireReader in, Bodies bodies) {
+            int count = bodies.count(in);
+            List<Rewritten> items = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                items.add(new Rewritten(
+                        in.getNumber("id"), in.getNumber("body queue"), in.getNumber("id of a body"), bodies.next(in)));
+            }
+            return items;
+        }
+    }
 
     /** A no-op whose entry advances the time, so that due leases and delays expire. */
     record PassTime(String queue) implements DeliveryCommand {
         @Override
         public CommandTag tag() {
             return CommandTag.PASS_TIME;
+        }
+
+        @Override
+        public boolean isInternal() {
+            return true;
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -74,22 +75,32 @@ final class DeliveryRules {
         int before = processed;
         TrackedMessage message = queue.tracked.nextDue(time);
         while (message != null && processed < limit) {
-            boolean leased = message.state == StoredState.LEASED;
-            countFailure(queue, message);
-            if (message.purged) {
-                purge(queue, message);
-            } else if (leased && exceededMaxDeliveries(queue, message)) {
-                deadLetter(queue, message, StoredState.FAILED);
-            } else if (message.expires > 0 && message.expires <= time) {
-                expire(queue, message);
-            } else {
-                makeReady(queue, message);
-            }
+            endLeaseOrDelay(queue, message);
             processed++;
             message = queue.tracked.nextDue(time);
         }
         processed += expireRange(queue, limit - processed);
+        TokenBucket rateLimit = queue.rateLimit();
+        if (rateLimit != null && rateLimit.nextDue() <= time) {
+            rateLimit.refill(time);
+            return true;
+        }
         return processed > before;
+    }
+
+    /** Handles a message whose lease, delay or TTL is over. */
+    private void endLeaseOrDelay(QueueData queue, TrackedMessage message) {
+        boolean leased = message.state == StoredState.LEASED;
+        countFailure(queue, message);
+        if (message.purged) {
+            purge(queue, message);
+        } else if (leased && exceededMaxDeliveries(queue, message)) {
+            deadLetter(queue, message, StoredState.FAILED);
+        } else if (message.expires > 0 && message.expires <= time) {
+            expire(queue, message);
+        } else {
+            makeReady(queue, message);
+        }
     }
 
     private int expireRange(QueueData queue, int limit) {
@@ -101,7 +112,7 @@ final class DeliveryRules {
      * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
      * reach or that have been returned since.
      */
-    boolean mayDeliver(QueueData queue) {
+    private boolean mayDeliver(QueueData queue) {
         if (queue.setting(Setting.PAUSED) == 1) {
             return false;
         }
@@ -120,29 +131,85 @@ final class DeliveryRules {
         return true;
     }
 
+    Result take(QueueData queue, Command.Take take, BatchContext batch) {
+        List<Result> parts = new ArrayList<>(1);
+        fetch(queue, take.max(), take.maxBytes(), take.multiRun(), run -> parts.add(queue.take(run, batch)));
+        return parts.isEmpty() ? queue.emptyTake() : Result.Runs.of(parts);
+    }
+
     Result lease(QueueData queue, DeliveryCommand.Lease lease) {
-        long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : lease.leaseMillis();
-        int max = Math.min(lease.max(), ReplicatedQueueStats.MAX_LEASED - queue.tracked.count(StoredState.LEASED));
-        if (!mayDeliver(queue) || max <= 0) {
-            return emptyLease(queue.uid());
+        long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
+        int max = Math.min(lease.max(), freeLeases(queue));
+        List<Result> parts = new ArrayList<>(1);
+        List<TrackedMessage> ending = new ArrayList<>();
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), run -> {
+            List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
+            parts.add(leased(queue, messages, index, millis, lease.epochMillis() > 0));
+            if (millis == 0) {
+                ending.addAll(messages);
+            }
+        });
+        ending.forEach(message -> endLeaseOrDelay(queue, message)); // only now, or they would be leased again
+        return parts.isEmpty() ? emptyLease(queue.uid()) : Result.Runs.of(parts);
+    }
+
+    private static int freeLeases(QueueData queue) {
+        return queue.settings().maxLeased() - queue.tracked.count(StoredState.LEASED);
+    }
+
+    /**
+     * Passes runs from the head to {@code remove}, within the limits of the command and the queue. All have the same
+     * delivery count, so that a message that has failed before does not share a batch with new ones.
+     */
+    private void fetch(QueueData queue, int max, long maxBytes, boolean multiRun, Consumer<HeadRun> remove) {
+        TokenBucket rateLimit = queue.rateLimit();
+        int messagesLeft = max;
+        if (rateLimit != null) {
+            rateLimit.refill(time);
+            messagesLeft = Math.min(max, rateLimit.tokens());
         }
-        List<TrackedMessage> run = queue.readyRun(max, lease.maxBytes(), time);
-        boolean alreadyTracked = !run.isEmpty();
-        if (!alreadyTracked) {
-            run = queue.track(max, lease.maxBytes(), time);
+        long bytesLeft = maxBytes;
+        int deliveries = 0;
+        for (int runs = 0; mayDeliver(queue) && messagesLeft > 0; runs++) {
+            HeadRun run = queue.headRun(messagesLeft, bytesLeft, time);
+            boolean follows = run.deliveries() == deliveries && (maxBytes == 0 || run.maxBytes() <= bytesLeft);
+            if (run.count() == 0 || (runs > 0 && !follows)) {
+                return;
+            }
+            deliveries = run.deliveries();
+            messagesLeft -= run.count();
+            bytesLeft -= maxBytes == 0 ? 0 : run.maxBytes();
+            remove.accept(run);
+            if (rateLimit != null) {
+                rateLimit.consume(run.count());
+            }
+            if (!multiRun
+                    || messagesLeft == 0
+                    || runs + 1 == Result.Runs.MAX_PARTS
+                    || (maxBytes > 0 && bytesLeft <= 0)) {
+                return;
+            }
         }
-        for (TrackedMessage message : run) {
+    }
+
+    private List<TrackedMessage> lease(QueueData queue, HeadRun run, DeliveryCommand.Lease lease, long until) {
+        boolean alreadyTracked = !run.tracked().isEmpty();
+        List<TrackedMessage> messages = alreadyTracked ? run.tracked() : queue.trackFirst(run.count());
+        for (TrackedMessage message : messages) {
             deliver(queue, message);
             message.consumer = lease.consumer();
+            if (lease.epochMillis() > 0 && message.firstDeliveredAtMillis() == 0) {
+                message.setFirstDeliveredAt(lease.epochMillis());
+            }
             if (alreadyTracked) {
-                queue.tracked.setState(message, StoredState.LEASED, time + millis);
+                queue.tracked.setState(message, StoredState.LEASED, until);
             } else {
                 message.state = StoredState.LEASED;
-                message.until = time + millis;
+                message.until = until;
                 queue.tracked.add(message);
             }
         }
-        return leased(queue, run, index, millis);
+        return messages;
     }
 
     /** Returns an empty lease result. */
@@ -152,14 +219,24 @@ final class DeliveryRules {
 
     /**
      * @param run messages with consecutive ids and bodies, and equal delivery counts
+     * @param withTime whether to report their first delivery
      */
-    private static Result.Leased leased(QueueData queue, List<TrackedMessage> run, long entry, long millis) {
+    private static Result.Leased leased(
+            QueueData queue, List<TrackedMessage> run, long entry, long millis, boolean withTime) {
         if (run.isEmpty()) {
             return emptyLease(queue.uid());
         }
         TrackedMessage head = run.get(0);
         return new Result.Leased(
-                queue.uid(), head.id, run.size(), head.bodyQueue, head.body, head.deliveries, entry, millis);
+                queue.uid(),
+                head.id,
+                run.size(),
+                head.bodyQueue,
+                head.body,
+                head.deliveries,
+                entry,
+                millis,
+                withTime ? head.firstDeliveredAtMillis() : 0);
     }
 
     /** Returns the first run of these deliveries that can still be settled. */
@@ -178,7 +255,7 @@ final class DeliveryRules {
                 break;
             }
         }
-        return leased(queue, run, leased.entry(), leased.leaseMillis());
+        return leased(queue, run, leased.entry(), leased.leaseMillis(), leased.firstDeliveredAtMillis() > 0);
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {
@@ -273,7 +350,16 @@ final class DeliveryRules {
                 // leased.
                 return false;
             }
-            long until = held ? message.until : 0;
+            if (extend.exact() && millis == 0) {
+                if (held) {
+                    endLeaseOrDelay(queue, message);
+                }
+                return true;
+            }
+            if (!held && queue.setting(Setting.MAX_LEASED) > 0 && freeLeases(queue) <= 0) {
+                return false; // another message has taken its place
+            }
+            long until = held && !extend.exact() ? message.until : 0;
             queue.tracked.setState(message, StoredState.LEASED, Math.max(until, time + millis));
             return true;
         });
@@ -434,7 +520,6 @@ final class DeliveryRules {
     }
 
     private void purge(QueueData queue, TrackedMessage message) {
-        queue.counters.purged++;
-        queue.remove(message, false, runs);
+        queue.purge(message, runs);
     }
 }

@@ -9,6 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.RandomAccess;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An immutable list of one command's messages, kept in encoded form and decoded on each access. As objects, messages
@@ -50,23 +52,22 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         out.putBytes(in.backing(), in.position(), in.remaining());
     }
 
-    /** The messages together with their delays and TTLs. */
-    static final class WithTimes extends AbstractList<OutgoingMessage> implements RandomAccess {
+    /** The messages together with their options. Also reads and writes the options of any list of messages. */
+    static final class WithOptions extends AbstractList<OutgoingMessage> implements RandomAccess {
+        /** The number of options of a message before level 7: delay and TTL. */
+        static final int TIMES = 2;
+
+        /** The number of options including its {@link Scheduling}. */
+        static final int ALL = 3;
+
         final EncodedMessages messages;
-        /** Pairs of delay and TTL, one pair per message. */
-        private final long[] times;
 
-        WithTimes(EncodedMessages messages, long[] times) {
+        /** {@link #ALL} numbers per message, as on the wire. */
+        private final long[] options;
+
+        private WithOptions(EncodedMessages messages, long[] options) {
             this.messages = messages;
-            this.times = times;
-        }
-
-        long delayMillis(int at) {
-            return times[2 * at];
-        }
-
-        long timeToLiveMillis(int at) {
-            return times[2 * at + 1];
+            this.options = options;
         }
 
         @Override
@@ -76,29 +77,83 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
 
         @Override
         public OutgoingMessage get(int at) {
-            return new OutgoingMessage(messages.get(at), delayMillis(at), timeToLiveMillis(at));
+            return withOptions(messages.get(at), options, at);
+        }
+
+        private static OutgoingMessage withOptions(MessageBody message, long[] options, int at) {
+            return new OutgoingMessage(
+                    message, options[ALL * at] - 1, options[ALL * at + 1] - 1, Scheduling.of(options[ALL * at + 2]));
+        }
+
+        private static long option(OutgoingMessage sending, int index) {
+            return switch (index) {
+                case 0 -> sending.delayMillis() + 1;
+                case 1 -> sending.timeToLiveMillis() + 1;
+                default -> sending.scheduling().number();
+            };
+        }
+
+        /** Returns an option without decoding its message. */
+        private static long option(List<OutgoingMessage> sendings, int at, int index) {
+            return sendings instanceof WithOptions encoded
+                    ? encoded.options[ALL * at + index]
+                    : option(sendings.get(at), index);
+        }
+
+        static boolean hasScheduling(List<OutgoingMessage> sendings) {
+            for (int at = 0; at < sendings.size(); at++) {
+                if (option(sendings, at, ALL - 1) != 0) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        /** Emits the first {@code optionCount} options of each message. */
+        static void write(List<OutgoingMessage> sendings, int optionCount, LongConsumer out) {
+            for (int at = 0; at < sendings.size(); at++) {
+                for (int index = 0; index < optionCount; index++) {
+                    out.accept(option(sendings, at, index));
+                }
+            }
+        }
+
+        /** Reads the number of messages, what {@link #write} emitted, and the bodies. */
+        static List<OutgoingMessage> read(WireReader in, CommandCodec.Bodies bodies, int optionCount) {
+            int count = bodies.count(in);
+            long[] options = new long[ALL * count];
+            for (int at = 0; at < count; at++) {
+                for (int index = 0; index < optionCount; index++) {
+                    options[ALL * at + index] = in.getNumber("option of a message");
+                }
+            }
+            List<OutgoingMessage> decoded = new ArrayList<>();
+            List<MessageBody> messages = bodies.next(count, in, (message, at) -> {
+                OutgoingMessage sending = withOptions(message, options, at);
+                if (count <= CommandCodec.EAGER_DECODE_LIMIT) { // otherwise the object is created only for validation
+                    decoded.add(sending);
+                }
+            });
+            return messages instanceof EncodedMessages encoded ? new WithOptions(encoded, options) : decoded;
         }
     }
 
     /** Collects the messages of a send. */
     public static final class Collector {
         private final List<byte[]> encoded = new ArrayList<>();
-        private long[] times = new long[16];
+        private long[] options = new long[8 * WithOptions.ALL];
         private boolean plain = true;
 
         public void add(OutgoingMessage sending) {
-            MessageBody message = sending.message();
-            plain &= message.key() == null
-                    && message.group() == null
-                    && sending.delayMillis() < 0
-                    && sending.timeToLiveMillis() < 0;
-            int at = 2 * encoded.size();
-            if (at == times.length) {
-                times = Arrays.copyOf(times, 2 * at);
+            plain &= sending.isPlain();
+            int at = WithOptions.ALL * encoded.size();
+            if (at == options.length) {
+                options = Arrays.copyOf(options, 2 * at);
             }
-            times[at] = sending.delayMillis();
-            times[at + 1] = sending.timeToLiveMillis();
-            encoded.add(MessageCodec.encode(message));
+            for (int index = 0; index < WithOptions.ALL; index++) {
+                options[at + index] = WithOptions.option(sending, index);
+            }
+            encoded.add(MessageCodec.encode(sending.message()));
         }
 
         public int size() {
@@ -108,12 +163,14 @@ public final class EncodedMessages extends AbstractList<MessageBody> implements 
         /**
          * Builds the command that sends the collected messages, at least one, to the queue. Do not add messages
          * afterwards.
+         *
+         * @param mode see {@link SendingCommand.SendEach}
          */
-        public Command toCommand(String queue) {
+        public Command toCommand(String queue, SendingCommand.@Nullable SendMode mode) {
             var messages = new EncodedMessages(encoded.size(), at -> new WireReader("message", encoded.get(at)));
             return plain
                     ? new Command.SendAll(queue, messages)
-                    : new SendingCommand.SendEach(queue, new WithTimes(messages, times));
+                    : new SendingCommand.SendEach(queue, new WithOptions(messages, options), mode);
         }
     }
 }

@@ -13,6 +13,9 @@ final class Group {
 
     private @Nullable TrackedMessage leased;
 
+    /** Saves a scan of a group whose messages are all delayed. */
+    private int readyCount;
+
     /** The message that {@link TrackedMessages} lists as available. */
     @Nullable
     TrackedMessage ready;
@@ -35,6 +38,7 @@ final class Group {
 
     void add(TrackedMessage message) {
         messages.put(message.id, message);
+        readyCount += message.state == StoredState.READY ? 1 : 0;
         if (message.state == StoredState.LEASED) {
             leased = message;
         }
@@ -42,6 +46,7 @@ final class Group {
 
     void remove(TrackedMessage message) {
         messages.remove(message.id);
+        readyCount -= message.state == StoredState.READY ? 1 : 0;
         if (leased == message) {
             leased = null;
         }
@@ -68,6 +73,9 @@ final class Group {
     /** Returns the oldest ready message, or null. */
     @Nullable
     TrackedMessage firstReady() {
+        if (readyCount == 0) {
+            return null;
+        }
         for (TrackedMessage message : messages.values()) {
             if (message.state == StoredState.READY) {
                 return message;

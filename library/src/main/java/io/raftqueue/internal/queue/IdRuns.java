@@ -17,6 +17,10 @@ final class IdRuns {
         return count;
     }
 
+    int runCount() {
+        return ends.size();
+    }
+
     boolean isEmpty() {
         return count == 0;
     }

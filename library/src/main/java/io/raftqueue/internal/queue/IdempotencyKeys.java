@@ -53,14 +53,15 @@ final class IdempotencyKeys {
     }
 
     /** Hashes queue and key to 128 bits, enough to distinguish the keys of all queues. */
+    static UUID hash(long queueUid, String key) {
+        return UUID.nameUUIDFromBytes((queueUid + " " + key).getBytes(StandardCharsets.UTF_8));
+    }
+
     private UUID fingerprint(QueueData queue, String key) {
         int slot = key.startsWith("\"") ? 1 : 0;
         Hashed last = lastHashed[slot];
         if (last == null || last.queueUid() != queue.uid() || !last.key().equals(key)) {
-            last = new Hashed(
-                    queue.uid(),
-                    key,
-                    UUID.nameUUIDFromBytes((queue.uid() + " " + key).getBytes(StandardCharsets.UTF_8)));
+            last = new Hashed(queue.uid(), key, hash(queue.uid(), key));
             lastHashed[slot] = last;
         }
         return last.hash();

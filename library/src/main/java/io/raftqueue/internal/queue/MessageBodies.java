@@ -97,7 +97,9 @@ final class MessageBodies {
         rewrite(message, message.bodyQueue, message.body, slot, uids, runs);
         message.bytes = edited.size();
         message.sentAtMillis = edited.sentAtMillis();
-        message.group = Group.hash(edited.group());
+        if (message.priority == 0 && message.name() == null) {
+            message.group = Group.hash(edited.group());
+        }
     }
 
     /** Records that a body was rewritten, and releases the old copy. */
@@ -110,6 +112,11 @@ final class MessageBodies {
             message.errorBody = secondary.add(slot, uids, runs);
             releaseOne(bodyQueue, body, message.errorBytes, runs);
         }
+    }
+
+    /** Returns the number of runs of released bodies that follow a live one. */
+    int gapCount() {
+        return primary.gapCount() + secondary.bodies().gapCount();
     }
 
     /** Returns the bytes of released bodies that the log cannot delete because earlier bodies are still live. */

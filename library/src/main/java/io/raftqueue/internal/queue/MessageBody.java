@@ -96,6 +96,30 @@ public final class MessageBody {
         return headers.get(GROUP);
     }
 
+    /** The reserved header that holds the message's priority, as one digit, unless it is 0. */
+    public static final String PRIORITY = ":priority";
+
+    public static final int MAX_PRIORITY = 9;
+
+    /** The priority of the message; 0 if its header is missing or malformed. */
+    public int priority() {
+        String digit = headers.get(PRIORITY);
+        return digit == null || digit.length() != 1 ? 0 : Math.max(0, "0123456789".indexOf(digit.charAt(0)));
+    }
+
+    /** The reserved header that holds the name with which the message was sent. */
+    public static final String NAME = ":name";
+
+    /** The name of the message, or null. */
+    public @Nullable String name() {
+        return headers.get(NAME);
+    }
+
+    /** Returns a copy with other headers. */
+    public MessageBody withHeaders(Map<String, String> other) {
+        return new MessageBody(bytes, offset, size, contentType, other, sentAtMillis, key);
+    }
+
     /** Whether this is a W3C trace context or baggage header, which may differ when a send is retried. */
     public static boolean isTraceHeader(String header) {
         return switch (header) {

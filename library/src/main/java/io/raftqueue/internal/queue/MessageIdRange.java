@@ -112,6 +112,16 @@ final class MessageIdRange {
         return count > 1 && maxBytes > 0 ? (int) Math.max(1, backlog.countFitting(count, maxBytes)) : count;
     }
 
+    /** See {@link Backlog#maxBytesOfFirst}. */
+    long maxBytesOfFirst(int count) {
+        return backlog.maxBytesOfFirst(count);
+    }
+
+    /** Returns the number of runs of holes. */
+    int gapCount() {
+        return holes.runCount();
+    }
+
     /** Returns the number of messages with consecutive ids at the head. */
     long consecutiveAtHead() {
         return holes.isEmpty() ? backlog.messages() : holes.first() - firstId;

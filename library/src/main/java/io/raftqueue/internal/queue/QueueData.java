@@ -5,13 +5,16 @@ import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one queue. Most messages are stored as a range of ids with aggregate sizes. A message has its own
- * {@link TrackedMessage} if it was leased or returned, has its own delay, group or TTL, or is dead-lettered on expiry.
- * The ready message with the lowest id is delivered first.
+ * {@link TrackedMessage} if it was leased or returned, has its own delay, group, TTL, priority or name, or is
+ * dead-lettered on expiry. Ready messages are delivered by descending priority, and then by id.
  */
 final class QueueData {
     private final String name;
@@ -27,6 +30,13 @@ final class QueueData {
     private ReturnableIds returnable = new ReturnableIds();
     final Counters counters;
     private ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
+    private QueueMetadata metadata = QueueMetadata.NONE;
+
+    /** The heap bytes of the labels, cached because they are read often. */
+    private long labelBytes;
+
+    /** Null unless the queue has a rate limit. */
+    private @Nullable TokenBucket rateLimit;
 
     QueueData(String name, long uid, long firstId, Queues queues) {
         this(
@@ -82,9 +92,23 @@ final class QueueData {
         range.skip(ids);
     }
 
-    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns when the next lease, delay or TTL expires or the rate limit allows deliveries again, or
+     * {@link Long#MAX_VALUE} for never.
+     */
     long nextDue() {
-        return Math.min(tracked.nextDue(), range.nextDue());
+        long next = Math.min(tracked.nextDue(), range.nextDue());
+        return rateLimit == null ? next : Math.min(next, rateLimit.nextDue());
+    }
+
+    @Nullable
+    TokenBucket rateLimit() {
+        return rateLimit;
+    }
+
+    /** Whether messages wait only for an entry at this time to refill the rate limit. */
+    boolean awaitsRefill(long time) {
+        return rateLimit != null && rateLimit.nextDue() <= time && (!range.isEmpty() || tracked.firstReady() != null);
     }
 
     long setting(Setting setting) {
@@ -95,7 +119,7 @@ final class QueueData {
     @Nullable
     TrackedMessage trackedHead() {
         TrackedMessage ready = tracked.firstReady();
-        return ready != null && (ready.id < range.firstId() || range.isEmpty()) ? ready : null;
+        return ready != null && (ready.priority > 0 || ready.id < range.firstId() || range.isEmpty()) ? ready : null;
     }
 
     /** Whether the next message to deliver has expired. */
@@ -125,20 +149,20 @@ final class QueueData {
                 && (maxBytes == 0 || bytes <= maxBytes - bytes());
     }
 
-    /**
-     * Adds a message.
-     *
-     * @param delay -1 to use the queue's setting
-     * @param timeToLive -1 to use the queue's setting
-     * @param time the current time
-     */
-    void add(MessageBody message, long delay, long timeToLive, long time, Rules rules) {
+    /** Adds a message. No waiting message may have its name. */
+    void add(SendingCommand.OutgoingMessage sending, long time, Rules rules) {
+        MessageBody message = sending.message();
+        Scheduling scheduling = sending.scheduling();
+        long delay = sending.delayMillis();
+        long timeToLive = sending.timeToLiveMillis();
         String group = rules.groups() ? message.group() : null;
-        long wait = delay >= 0 ? delay : group == null ? setting(Setting.DELAY) : 0;
+        long wait = settings.delay(group != null, delay);
         long ttl = timeToLive >= 0 ? timeToLive : setting(Setting.TIME_TO_LIVE);
         boolean limited = setting(Setting.MAX_BYTES) > 0;
         long expires = ttl == 0 ? 0 : time + ttl;
-        if (!settings.requiresTracking(group != null, delay, timeToLive)) {
+        if (scheduling.priority() == 0
+                && !scheduling.isNamed()
+                && !settings.requiresTracking(group != null, delay, timeToLive)) {
             range.add(message.size(), message.sentAtMillis(), expires, ttl, limited);
             return;
         }
@@ -149,6 +173,10 @@ final class QueueData {
         trackedMessage.expires = expires;
         trackedMessage.timeToLive = timeToLive;
         trackedMessage.group = Group.hash(group);
+        trackedMessage.priority = (byte) scheduling.priority();
+        if (scheduling.isNamed()) {
+            trackedMessage.setName(NameIndex.hash(Objects.requireNonNull(message.name())));
+        }
         range.addHole(message.sentAtMillis(), limited);
         tracked.add(trackedMessage);
     }
@@ -176,6 +204,13 @@ final class QueueData {
         TrackedMessage restored =
                 new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
         restored.group = Group.hash(message.group());
+        if (restored.group == 0 && batch.queues.rules().restoresScheduling()) {
+            restored.priority = (byte) message.priority();
+            String messageName = message.name();
+            if (messageName != null) {
+                restored.setName(NameIndex.hash(messageName));
+            }
+        }
         returnable.onReturned(id);
         batch.queues.recentTakes.restore(uid, restored);
         tracked.add(restored);
@@ -184,9 +219,9 @@ final class QueueData {
         return restored;
     }
 
-    /** Removes messages from the head, as specified by {@link Command.Take}. */
-    Result.Taken take(int max, long maxBytes, BatchContext batch) {
-        List<TrackedMessage> run = readyRun(max, maxBytes, batch.time);
+    /** Removes the messages at the head, at least one. */
+    Result.Taken take(HeadRun next, BatchContext batch) {
+        List<TrackedMessage> run = next.tracked();
         if (!run.isEmpty()) {
             TrackedMessage head = run.get(0);
             for (TrackedMessage message : run) {
@@ -198,10 +233,7 @@ final class QueueData {
             return new Result.Taken(uid, head.id, run.size(), head.bodyQueue, head.body);
         }
         long from = range.firstId();
-        int count = headRunLength(max, maxBytes, batch.time);
-        if (count == 0) {
-            return emptyTake();
-        }
+        int count = next.count();
         StoredMessage first = bodies.locate(from);
         if (range.nextDue() < Long.MAX_VALUE) {
             batch.queues.recentTakes.recordTake(uid, from, count, range::expires);
@@ -211,19 +243,28 @@ final class QueueData {
         return new Result.Taken(uid, from, count, first.bodyQueue(), first.body());
     }
 
-    /** Returns how many messages at the head of the range can be removed as one run with contiguous bodies. */
-    private int headRunLength(int max, long maxBytes, long time) {
-        return range.headRunLength((int) Math.min(max, bodies.moved.contiguousCount(range.firstId())), maxBytes, time);
-    }
-
     /** Returns an empty take result. */
     Result.Taken emptyTake() {
         return new Result.Taken(uid, range.firstId(), 0);
     }
 
-    /** Returns the run of tracked messages at the head; empty if the range comes first. */
-    List<TrackedMessage> readyRun(int max, long maxBytes, long time) {
-        return trackedHead() == null ? List.of() : tracked.readyRun(max, maxBytes, time);
+    /**
+     * Returns the next messages to deliver.
+     *
+     * @param maxBytes 0 for no limit. The first message is included whatever its size
+     */
+    HeadRun headRun(int max, long maxBytes, long time) {
+        List<TrackedMessage> run = trackedHead() == null ? List.of() : tracked.readyRun(max, maxBytes, time);
+        if (run.isEmpty()) {
+            int contiguous = (int) Math.min(max, bodies.moved.contiguousCount(range.firstId()));
+            int count = range.headRunLength(contiguous, maxBytes, time);
+            return new HeadRun(run, count, maxBytes == 0 ? 0 : range.maxBytesOfFirst(count));
+        }
+        long bytes = 0;
+        for (TrackedMessage message : run) {
+            bytes += message.bytes;
+        }
+        return new HeadRun(run, run.size(), bytes);
     }
 
     /** Permanently removes messages from the range and releases their bodies. */
@@ -248,8 +289,7 @@ final class QueueData {
      * Removes messages from the head of the range and returns them as tracked messages. The caller adds them to
      * {@link #tracked}.
      */
-    List<TrackedMessage> track(int max, long maxBytes, long time) {
-        int count = headRunLength(max, maxBytes, time);
+    List<TrackedMessage> trackFirst(int count) {
         var messages = new ArrayList<TrackedMessage>(count);
         for (int i = 0; i < count; i++) {
             messages.add(trackOne(range.firstId()));
@@ -330,6 +370,12 @@ final class QueueData {
         onRemoved(message, acknowledged, runs);
     }
 
+    /** Permanently removes a message that was not processed, and counts it as purged. */
+    void purge(TrackedMessage message, ChangeRuns runs) {
+        counters.purged++;
+        remove(message, false, runs);
+    }
+
     private void onRemoved(TrackedMessage message, boolean acknowledged, ChangeRuns runs) {
         settled.onRemoved(uid, message, acknowledged);
         bodies.release(message, runs);
@@ -374,8 +420,33 @@ final class QueueData {
         return settings;
     }
 
-    void setSettings(ReplicatedQueueStats.Settings changed) {
+    void setSettings(ReplicatedQueueStats.Settings changed, long time) {
         settings = changed;
+        if (changed.get(Setting.RATE_MESSAGES) == 0) {
+            rateLimit = null;
+        } else if (rateLimit == null) {
+            rateLimit = new TokenBucket(changed, 1, time);
+        } else if (!rateLimit.hasRateOf(changed)) {
+            rateLimit = new TokenBucket(changed, Math.min(1, rateLimit.tokens()), time);
+        }
+    }
+
+    QueueMetadata metadata() {
+        return metadata;
+    }
+
+    void setMetadata(QueueMetadata changed) {
+        metadata = changed;
+        labelBytes = QueueMetadata.heapBytes(changed.labels());
+    }
+
+    long labelBytes() {
+        return labelBytes;
+    }
+
+    /** Returns the number of gaps that messages removed out of order have left among the others. */
+    int gapCount() {
+        return range.gapCount() + bodies.gapCount();
     }
 
     /** Releases the resources of a deleted queue. */
@@ -411,8 +482,11 @@ final class QueueData {
                         counters.deadLettered,
                         counters.expired,
                         head != null,
-                        counters.failed),
-                settings);
+                        counters.failed,
+                        tracked.prioritized.size(),
+                        rateLimit == null ? 0 : rateLimit.tokens()),
+                settings,
+                metadata);
     }
 
     /** Returns the send time of the first ready message, even if its group blocks it; 0 if none is ready. */
@@ -425,9 +499,47 @@ final class QueueData {
 
     /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
     List<StoredMessage> messages(Set<StoredState> states, long fromId, int limit) {
+        return messages(states, fromId, limit, message -> states.contains(message.state));
+    }
+
+    List<StoredMessage> select(Selection selection) {
+        if (selection instanceof Selection.Named named) {
+            UUID hash = NameIndex.hash(named.name());
+            TrackedMessage waiting = tracked.names.waiting(hash);
+            TrackedMessage message = waiting != null ? waiting : tracked.names.leased(hash);
+            return message == null ? List.of() : List.of(describe(message));
+        }
+        var page = (Selection.InDeliveryOrder) selection;
+        List<StoredMessage> found = new ArrayList<>();
+        long fromId = page.fromId();
+        for (int priority = Math.min(page.priority(), MessageBody.MAX_PRIORITY); priority > 0; priority--) {
+            for (TrackedMessage message : tracked.prioritized.from(priority, fromId)) {
+                if (found.size() == page.limit()) {
+                    return found;
+                }
+                found.add(describe(message));
+            }
+            fromId = 0;
+        }
+        if (found.size() < page.limit()) {
+            found.addAll(messages(
+                    Set.of(StoredState.READY),
+                    fromId,
+                    page.limit() - found.size(),
+                    message -> message.state == StoredState.READY && message.priority == 0));
+        }
+        return found;
+    }
+
+    StoredMessage describe(TrackedMessage message) {
+        return StoredMessage.of(message, tracked.blockedBy(message), bodies.secondary.uid());
+    }
+
+    private List<StoredMessage> messages(
+            Set<StoredState> states, long fromId, int limit, Predicate<TrackedMessage> wanted) {
         List<StoredMessage> found = new ArrayList<>();
         Iterator<TrackedMessage> trackedMessages = tracked.from(fromId, states).iterator();
-        TrackedMessage next = nextIn(states, trackedMessages);
+        TrackedMessage next = nextIn(wanted, trackedMessages);
         long rangeId = states.contains(StoredState.READY) ? range.next(fromId) : nextId();
         while (found.size() < limit) {
             long end = next == null ? nextId() : Math.min(nextId(), next.id);
@@ -435,8 +547,8 @@ final class QueueData {
                 found.add(bodies.locate(rangeId).withExpiry(range.expires(rangeId)));
                 rangeId = range.next(rangeId + 1);
             } else if (next != null) {
-                found.add(StoredMessage.of(next, tracked.blockedBy(next), bodies.secondary.uid()));
-                next = nextIn(states, trackedMessages);
+                found.add(describe(next));
+                next = nextIn(wanted, trackedMessages);
             } else {
                 break;
             }
@@ -444,10 +556,11 @@ final class QueueData {
         return found;
     }
 
-    private static @Nullable TrackedMessage nextIn(Set<StoredState> states, Iterator<TrackedMessage> messages) {
+    private static @Nullable TrackedMessage nextIn(
+            Predicate<TrackedMessage> wanted, Iterator<TrackedMessage> messages) {
         while (messages.hasNext()) {
             TrackedMessage next = messages.next();
-            if (states.contains(next.state)) {
+            if (wanted.test(next)) {
                 return next;
             }
         }
@@ -486,6 +599,11 @@ final class QueueData {
         }
         if (level >= CommandCodec.LEVEL_7) {
             counters.writeLevel7(out);
+            settings.writeDeadLetterQueue(out);
+            metadata.write(out);
+            if (rateLimit != null) {
+                rateLimit.write(out);
+            }
         }
     }
 
@@ -493,7 +611,7 @@ final class QueueData {
         returnable.write(out);
         counters.writeLevel5(out);
         bodies.write(out, range.firstId(), nextId(), level);
-        tracked.write(out, uid, level);
+        TrackedMessagesCodec.write(tracked, out, uid, level);
         range.write(out, level);
     }
 
@@ -525,6 +643,12 @@ final class QueueData {
         }
         if (level >= CommandCodec.LEVEL_7) {
             counters.readLevel7(in);
+            settings = settings.readDeadLetterQueue(in);
+            if (name.equals(settings.deadLetterQueue())) {
+                throw in.malformed("queue " + name + " is its own dead-letter queue");
+            }
+            queue.setMetadata(QueueMetadata.read(in));
+            queue.rateLimit = settings.get(Setting.RATE_MESSAGES) == 0 ? null : TokenBucket.read(in, settings);
         }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
@@ -546,7 +670,7 @@ final class QueueData {
         counters.readLevel5(in, range);
         long nextId = range.nextId();
         MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());
-        TrackedMessages tracked = TrackedMessages.read(in, uid, nextId, bodies, queues.level());
+        TrackedMessages tracked = TrackedMessagesCodec.read(in, uid, nextId, bodies, queues.level());
         QueueData queue = new QueueData(name, uid, range, tracked, bodies, counters, queues.settled);
         if (interim != null) {
             interim.readSettled(in, uid);

@@ -238,9 +238,7 @@ public final class QueueState {
         Session session = sessions.get(node);
         List<Result.Taken> takes = new ArrayList<>();
         for (Result result : session == null ? List.<Result>of() : session.cachedResults()) {
-            if (result instanceof Result.Taken taken && taken.count() > 0) {
-                takes.add(taken);
-            }
+            takes.addAll(result.takes());
         }
         return takes;
     }
@@ -273,13 +271,30 @@ public final class QueueState {
         return queues.all().stream().mapToLong(queue -> queue.tracked.groups()).sum();
     }
 
+    /** Returns the number of named messages. */
+    public long nameCount() {
+        return queues.all().stream()
+                .mapToLong(queue -> queue.tracked.names.size())
+                .sum();
+    }
+
+    /** Returns the number of gaps that messages removed out of order, as by priority, have left among waiting ones. */
+    public long gapCount() {
+        return queues.all().stream().mapToLong(QueueData::gapCount).sum();
+    }
+
+    /** Returns the heap bytes of all labels. */
+    public long labelBytes() {
+        return queues.all().stream().mapToLong(QueueData::labelBytes).sum();
+    }
+
     /** Returns the number of dead letters. */
     public long deadLetterCount() {
         return queues.deadLetterCount();
     }
 
     /**
-     * Returns the number of records of idempotency keys, settled deliveries and recent takes. Each costs as much
+     * Returns the number of records of idempotency keys, recent sends, settled deliveries and recent takes. Each costs as much
      * snapshot time as a tracked message.
      */
     public int recordCount() {
@@ -300,6 +315,25 @@ public final class QueueState {
     public List<StoredMessage> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         QueueData found = queues.find(queue);
         return found == null ? List.of() : found.messages(states, fromId, limit);
+    }
+
+    public List<StoredMessage> select(String queue, Selection selection) {
+        QueueData found = queues.find(queue);
+        return found == null ? List.of() : found.select(selection);
+    }
+
+    /** Whether a queue has messages that its rate limit would allow after an entry at the given time. */
+    public boolean awaitsRefill(long clusterTime) {
+        return queues.awaitsRefill(clusterTime);
+    }
+
+    /**
+     * Returns up to {@code limit} dead letters of one queue that can be moved to its dead-letter queue, or null.
+     *
+     * @param after the search starts after the queue with this name and wraps around, so that no queue starves
+     */
+    public MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
+        return queues.findMovableDeadLetters(after, limit);
     }
 
     /**

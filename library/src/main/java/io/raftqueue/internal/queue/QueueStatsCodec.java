@@ -35,19 +35,31 @@ public final class QueueStatsCodec {
                 .putVarint(deliveries.leased())
                 .putVarint(deliveries.delayed())
                 .putVarint(deliveries.dead())
-                .putVarint(deliveries.blocked())
+                .putVarint(extended ? deliveries.blocked() : blockedForVersion1(stats))
                 .putVarint(deliveries.acked())
                 .putVarint(deliveries.redelivered())
                 .putVarint(deliveries.deadLettered())
                 .putVarint(deliveries.expired())
                 .putFlag(deliveries.headTracked());
         if (extended) {
-            out.putVarint(deliveries.failed());
+            out.putVarint(deliveries.failed())
+                    .putVarint(deliveries.prioritized())
+                    .putVarint(deliveries.tokens());
         }
         out.putVarint(stats.settings().values().size());
         stats.settings()
                 .values()
                 .forEach((setting, value) -> out.putVarint(setting.number()).putVarint(value));
+        if (extended) {
+            stats.settings().writeDeadLetterQueue(out);
+        }
+    }
+
+    /** An old client knows no delivery limits, and would ask without pause for the messages that they hold back. */
+    private static long blockedForVersion1(ReplicatedQueueStats stats) {
+        return stats.settings().limitsDeliveries()
+                ? stats.depth() - stats.available(true)
+                : stats.deliveries().blocked();
     }
 
     public static ReplicatedQueueStats read(WireReader in, boolean extended) {
@@ -73,8 +85,16 @@ public final class QueueStatsCodec {
                         in.getNumber("dead-lettered"),
                         in.getNumber("expired"),
                         in.getFlag(),
-                        extended ? in.getNumber("failed") : 0),
-                settings(in));
+                        extended ? in.getNumber("failed") : 0,
+                        extended ? in.getSmallNumber("prioritized") : 0,
+                        extended ? in.getSmallNumber("tokens") : 0),
+                extended ? settings(in).readDeadLetterQueue(in) : settingsOfVersion1(in),
+                QueueMetadata.NONE);
+    }
+
+    /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */
+    private static ReplicatedQueueStats.Settings settingsOfVersion1(WireReader in) {
+        return settings(in).with(Map.of(Setting.RATE_MESSAGES, 0L));
     }
 
     private static ReplicatedQueueStats.Settings settings(WireReader in) {
@@ -111,6 +131,7 @@ public final class QueueStatsCodec {
             if (consumer != null) {
                 out.putString(consumer);
             }
+            out.putByte(message.priority()).putFlag(message.lostName());
         }
     }
 
@@ -129,6 +150,8 @@ public final class QueueStatsCodec {
                 in.getNumber("id of an error"),
                 extended ? in.getNumber("blocking message") : 0,
                 extended ? in.getNumber("dead-letter time") : 0,
-                extended && in.getFlag() ? in.getString(ConsumerName.MAX_LENGTH, "name of a consumer") : null);
+                extended && in.getFlag() ? in.getString(ConsumerName.MAX_LENGTH, "name of a consumer") : null,
+                extended ? (int) in.getVarint(0, MessageBody.MAX_PRIORITY, "priority") : 0,
+                extended && in.getFlag());
     }
 }

@@ -133,7 +133,7 @@ final class Queues {
     }
 
     int recordCount() {
-        return sends.keys.size() + settled.size() + recentTakes.size();
+        return sends.keys.size() + sends.recent.size() + settled.size() + recentTakes.size();
     }
 
     /** Applies a batch, and returns the results of its commands in order. */
@@ -161,7 +161,8 @@ final class Queues {
     private Result apply(Command command, BatchContext context) {
         QueueData queue = byName.get(command.queue());
         if (queue == null && command.createsQueue()) {
-            queue = create(command.queue());
+            queue = create(
+                    command.queue(), command.bodies() > 0 ? command.body(0).sentAtMillis() : 0);
         }
         if (queue == null) {
             return resultForMissingQueue(command, context);
@@ -183,6 +184,13 @@ final class Queues {
 
     /** See {@link QueueState#revalidate}. */
     Result revalidate(Result cached) {
+        if (cached instanceof Result.Runs runs) {
+            List<Result> open = runs.parts().stream()
+                    .map(this::revalidate)
+                    .filter(part -> !(part instanceof Result.Leased leased && leased.count() == 0))
+                    .toList();
+            return open.isEmpty() ? revalidate(runs.parts().get(0)) : Result.Runs.of(open);
+        }
         if (!(cached instanceof Result.Leased leased) || leased.count() == 0) {
             return cached;
         }
@@ -216,6 +224,7 @@ final class Queues {
             }
         }
         sends.keys.evictExpired(time);
+        sends.recent.evictExpired(time, rules.limits().maxKeyEvictions());
         nothingDueBefore = nextDue();
     }
 
@@ -226,6 +235,24 @@ final class Queues {
             for (QueueData queue : byName.values()) {
                 if (queue.nextDue() <= time && queue.nextDue() < Long.MAX_VALUE) {
                     return queue;
+                }
+            }
+        }
+        return null;
+    }
+
+    /** See {@link QueueState#awaitsRefill}. */
+    boolean awaitsRefill(long time) {
+        return time >= nothingDueBefore && byName.values().stream().anyMatch(queue -> queue.awaitsRefill(time));
+    }
+
+    /** See {@link QueueState#findMovableDeadLetters}. */
+    MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
+        for (var queues : List.of(byName.tailMap(after, false), byName.headMap(after, true))) {
+            for (QueueData queue : queues.values()) {
+                MoveDeadLetters.Candidates found = MoveDeadLetters.candidates(queue, this, limit);
+                if (found != null) {
+                    return found;
                 }
             }
         }
@@ -272,6 +299,9 @@ final class Queues {
         if (level >= CommandCodec.LEVEL_6) {
             clients.write(out);
         }
+        if (level >= CommandCodec.LEVEL_7) {
+            sends.recent.write(out);
+        }
         out.putVarint(byName.size());
         byName.values().forEach(queue -> queue.write(out, level));
     }
@@ -299,6 +329,9 @@ final class Queues {
         if (level >= CommandCodec.LEVEL_6) {
             queues.clients = ClientSessions.read(in);
         }
+        if (level >= CommandCodec.LEVEL_7) {
+            queues.sends.recent.read(in, queues.rules.limits().maxRecentSends());
+        }
         int count = in.getCount(0, queues.maxQueues, 10, "number of queues");
         String previous = "";
         for (int i = 0; i < count; i++) {
@@ -315,13 +348,20 @@ final class Queues {
         return queues;
     }
 
-    /** Creates a queue, or returns null if the limit on queues has been reached. */
+    /**
+     * Creates a queue, or returns null if the limit on queues has been reached.
+     *
+     * @param epochMillis see {@link QueueMetadata#createdAtMillis}
+     */
     @Nullable
-    QueueData create(String name) {
+    QueueData create(String name, long epochMillis) {
         if (byName.size() >= maxQueues) {
             return null;
         }
         QueueData queue = new QueueData(name, nextUid++, idFloor, this);
+        if (rules.recordsCreation() && epochMillis > 0) {
+            queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), epochMillis, epochMillis));
+        }
         byName.put(name, queue);
         return queue;
     }
@@ -344,6 +384,7 @@ final class Queues {
     /** Publishes the stats of the queues that the batch changed, and updates the next due time. */
     private void publishStats(Changes changes) {
         nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.nextExpiry));
+        nothingDueBefore = Math.min(nothingDueBefore, sends.recent.nextDue());
         for (QueueData queue : touched) {
             nothingDueBefore = Math.min(nothingDueBefore, queue.nextDue());
             changes.stats(queue.stats());

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param purged messages removed by purges or deleted individually
  * @param putBack the number of times a taken message was returned
  * @param refused messages rejected because the queue was full
+ * @param metadata not sent to clients
  */
 public record ReplicatedQueueStats(
         String name,
@@ -41,7 +43,8 @@ public record ReplicatedQueueStats(
         long putBack,
         long refused,
         Deliveries deliveries,
-        Settings settings) {
+        Settings settings,
+        QueueMetadata metadata) {
     /**
      * The maximum number of concurrently leased messages per queue. Beyond it, callers wait as if the queue were empty.
      */
@@ -61,6 +64,8 @@ public record ReplicatedQueueStats(
      * @param headTracked whether the next message to deliver is already tracked, so that leasing it needs no additional
      *     heap
      * @param failed deliveries that were nacked or rejected, or whose lease expired; counted from level 7 on
+     * @param prioritized ready messages with a priority above 0
+     * @param tokens how many deliveries the rate limit allows at least; 0 if there is none
      */
     public record Deliveries(
             int leased,
@@ -72,13 +77,20 @@ public record ReplicatedQueueStats(
             long deadLettered,
             long expired,
             boolean headTracked,
-            long failed) {
+            long failed,
+            int prioritized,
+            int tokens) {
         /** The stats of a queue that has never leased a message. */
-        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0);
+        public static final Deliveries NONE = new Deliveries(0, 0, 0, 0, 0, 0, 0, 0, false, 0, 0, 0);
     }
 
-    /** The value of each {@link Setting} of the queue. */
-    public record Settings(Map<Setting, Long> values) {
+    /**
+     * The value of each {@link Setting} of the queue.
+     *
+     * @param deadLetterQueue where failed and rejected messages are moved, or null if they stay
+     */
+    public record Settings(
+            Map<Setting, Long> values, @Nullable String deadLetterQueue) {
         public static final Settings INITIAL = of(Setting::initial);
 
         public static Settings of(ToLongFunction<Setting> values) {
@@ -86,11 +98,39 @@ public record ReplicatedQueueStats(
             for (Setting setting : Setting.values()) {
                 all.put(setting, values.applyAsLong(setting));
             }
-            return new Settings(Collections.unmodifiableMap(all));
+            return new Settings(Collections.unmodifiableMap(all), null);
         }
 
         public long get(Setting setting) {
             return Objects.requireNonNull(values.get(setting));
+        }
+
+        public boolean isFifo() {
+            return get(Setting.FIFO) == 1;
+        }
+
+        /** Whether a rate limit or a limit on leases is set. */
+        public boolean limitsDeliveries() {
+            return get(Setting.RATE_MESSAGES) > 0 || get(Setting.MAX_LEASED) > 0;
+        }
+
+        int maxLeased() {
+            long limit = get(Setting.MAX_LEASED);
+            return limit == 0 ? MAX_LEASED : (int) limit;
+        }
+
+        boolean isTooLarge(MessageBody message) {
+            long limit = get(Setting.MAX_MESSAGE_BYTES);
+            return limit > 0 && message.size() > limit;
+        }
+
+        /**
+         * Returns the delay of a new message.
+         *
+         * @param own -1 to use the queue's setting
+         */
+        long delay(boolean grouped, long own) {
+            return own >= 0 ? own : grouped && !isFifo() ? 0 : get(Setting.DELAY);
         }
 
         /**
@@ -116,13 +156,30 @@ public record ReplicatedQueueStats(
          * @param timeToLive -1 to use the queue's setting
          */
         public boolean expiresBeforeDelivery(boolean grouped, long delay, long timeToLive) {
-            long wait = delay >= 0 ? delay : grouped ? 0 : get(Setting.DELAY);
+            long wait = delay(grouped, delay);
             long ttl = timeToLive >= 0 ? timeToLive : get(Setting.TIME_TO_LIVE);
             return ttl > 0 && wait >= ttl;
         }
 
         Settings with(Map<Setting, Long> changed) {
-            return of(setting -> changed.getOrDefault(setting, get(setting)));
+            return of(setting -> changed.getOrDefault(setting, get(setting))).withDeadLetterQueue(deadLetterQueue);
+        }
+
+        Settings withDeadLetterQueue(@Nullable String queue) {
+            return new Settings(values, queue);
+        }
+
+        void writeDeadLetterQueue(WireWriter out) {
+            out.putString(deadLetterQueue == null ? "" : deadLetterQueue);
+        }
+
+        /** Returns a copy with the dead-letter queue that is read. */
+        Settings readDeadLetterQueue(WireReader in) {
+            String queue = in.getString(Name.MAX_LENGTH, "name of a dead-letter queue");
+            if (!queue.isEmpty() && !Name.isValid(queue)) {
+                throw in.malformed("queue name '" + queue + "' not allowed here");
+            }
+            return withDeadLetterQueue(queue.isEmpty() ? null : queue);
         }
 
         /** Writes the settings introduced at the given level. */
@@ -148,14 +205,20 @@ public record ReplicatedQueueStats(
     }
 
     /**
-     * Returns the number of messages that can be delivered now: ready and not blocked by their group.
+     * Returns the number of messages that can be delivered now: ready, not blocked by their group, and within the
+     * rate limit.
      *
-     * @param leased whether they would be leased, which is subject to {@link #MAX_LEASED}
+     * @param leased whether they would be leased, which is subject to the limit on leases
      */
     public long available(boolean leased) {
-        return settings.get(Setting.PAUSED) == 1 || (leased && deliveries.leased() >= MAX_LEASED)
-                ? 0
-                : depth - deliveries.blocked();
+        if (settings.get(Setting.PAUSED) == 1 || (leased && deliveries.leased() >= settings.maxLeased())) {
+            return 0;
+        }
+        long available = depth - deliveries.blocked();
+        if (leased && settings.get(Setting.MAX_LEASED) > 0) {
+            available = Math.min(available, settings.maxLeased() - deliveries.leased());
+        }
+        return settings.get(Setting.RATE_MESSAGES) > 0 ? Math.min(available, deliveries.tokens()) : available;
     }
 
     /** Whether more messages are available than in {@code before}, which is null if the queue did not exist. */

@@ -5,6 +5,16 @@ import java.util.List;
 
 /** The result of a command. It may refer to bodies but never contains them. */
 public sealed interface Result {
+    /** Returns the parts of {@link Runs}, or else only this result. */
+    default List<Result> parts() {
+        return List.of(this);
+    }
+
+    /** Returns the runs of messages that were taken, if any. */
+    default List<Taken> takes() {
+        return List.of();
+    }
+
     /** The ids {@code firstId … firstId+count-1} assigned to a send. */
     record Sent(long firstId, int count) implements Result {}
 
@@ -17,6 +27,11 @@ public sealed interface Result {
         /** Creates a result for messages that were never returned. */
         public Taken(long queueUid, long firstId, int count) {
             this(queueUid, firstId, count, queueUid, firstId);
+        }
+
+        @Override
+        public List<Taken> takes() {
+            return count == 0 ? List.of() : List.of(this);
         }
 
         /** Whether the bodies are at their original log locations. */
@@ -35,6 +50,7 @@ public sealed interface Result {
      * @param deliveryCount the delivery count of each message, including this delivery
      * @param entry identifies these deliveries: see {@link DeliveryCommand.Delivery}
      * @param leaseMillis the lease duration, measured from the time of that entry
+     * @param firstDeliveredAtMillis see {@link DeliveryCommand.Lease#epochMillis}; 0 if the command had none
      */
     record Leased(
             long queueUid,
@@ -44,8 +60,74 @@ public sealed interface Result {
             long firstBody,
             int deliveryCount,
             long entry,
-            long leaseMillis)
-            implements Result {}
+            long leaseMillis,
+            long firstDeliveredAtMillis)
+            implements Result {
+        public Leased(
+                long queueUid,
+                long firstId,
+                int count,
+                long bodyQueue,
+                long firstBody,
+                int deliveryCount,
+                long entry,
+                long leaseMillis) {
+            this(queueUid, firstId, count, bodyQueue, firstBody, deliveryCount, entry, leaseMillis, 0);
+        }
+    }
+
+    /**
+     * The result of a take or lease whose messages do not have consecutive ids, as with priorities or groups.
+     *
+     * @param parts 2 to {@link #MAX_PARTS} non-empty {@link Taken} or {@link Leased} results, in delivery order
+     */
+    record Runs(List<Result> parts) implements Result {
+        static final int MAX_PARTS = 256;
+
+        public Runs {
+            parts = List.copyOf(parts);
+        }
+
+        @Override
+        public List<Taken> takes() {
+            return parts.stream().flatMap(part -> part.takes().stream()).toList();
+        }
+
+        /** Combines one or more parts. */
+        public static Result of(List<Result> parts) {
+            return parts.size() == 1 ? parts.get(0) : new Runs(parts);
+        }
+    }
+
+    /** What happened to each of the messages that were sent together. */
+    record Outcomes(List<SendOutcome> outcomes) implements Result {
+        public Outcomes {
+            outcomes = List.copyOf(outcomes);
+        }
+    }
+
+    /**
+     * What happened to one message of a send.
+     *
+     * @param id its id, or that of the earlier message which stands for it
+     * @param replacedId the waiting message that it replaced, or 0
+     * @param leasedId the newest leased message with its name, or 0
+     */
+    record SendOutcome(long id, Kind kind, long replacedId, long leasedId) {
+        /** The order is that of the wire format. */
+        public enum Kind {
+            STORED,
+            REPLACED,
+            KEPT,
+            DUPLICATE
+        }
+    }
+
+    /**
+     * @param id the waiting message that was removed, or 0
+     * @param leasedId the newest leased message with the name, or 0
+     */
+    record Cancelled(long id, long leasedId) implements Result {}
 
     /**
      * The result of a command that settles deliveries.
@@ -109,7 +191,18 @@ public sealed interface Result {
          * A later command of the same request was applied first. This one is never applied, so that their order is
          * preserved.
          */
-        PASSED_OVER(10);
+        PASSED_OVER(10),
+        /** A message exceeds {@link Setting#MAX_MESSAGE_BYTES}. This and the following are used from level 7 on. */
+        TOO_LARGE(11),
+        /** The queue of a send does not exist. For a send, {@link #NO_SUCH_QUEUE} means that the leader's disk is full. */
+        QUEUE_REQUIRED(12),
+        QUEUE_EXISTS(13),
+        FIFO_FIXED(14),
+        TOO_MANY_LABELS(15),
+        NO_DEAD_LETTER_QUEUE(16),
+        /** Only one of a queue and its dead-letter queue is {@link Setting#FIFO}. */
+        DEAD_LETTER_KIND(17),
+        DEAD_LETTER_CYCLE(18);
 
         /** The number used in the wire format. */
         private final int number;

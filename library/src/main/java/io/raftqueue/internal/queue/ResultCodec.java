@@ -66,25 +66,7 @@ public final class ResultCodec {
                     Result.PutBack.class,
                     (putBack, out) -> out.putVarint(putBack.count()),
                     in -> new Result.PutBack(in.getSmallNumber("count")))
-            .add(
-                    Result.Leased.class,
-                    (leased, out) -> out.putVarint(leased.queueUid())
-                            .putVarint(leased.firstId())
-                            .putVarint(leased.count())
-                            .putVarint(leased.bodyQueue())
-                            .putVarint(leased.firstBody())
-                            .putVarint(leased.deliveryCount())
-                            .putVarint(leased.entry())
-                            .putVarint(leased.leaseMillis()),
-                    in -> new Result.Leased(
-                            in.getNumber("queue uid"),
-                            in.getNumber("id"),
-                            in.getSmallNumber("count"),
-                            in.getNumber("body queue"),
-                            in.getNumber("id of a body"),
-                            in.getSmallNumber("number of deliveries"),
-                            in.getNumber("entry of a delivery"),
-                            in.getVarint(0, Setting.LEASE.max(), "lease")))
+            .add(Result.Leased.class, ResultCodec::writeLeased, in -> readLeased(in, 0))
             .add(Result.Settled.class, ResultCodec::writeSettled, ResultCodec::readSettled)
             .add(
                     Result.Requeued.class,
@@ -95,13 +77,30 @@ public final class ResultCodec {
             .add(
                     Result.Refused.class,
                     (refused, out) -> out.putByte(refused.reason().number()).putVarint(refused.at()),
-                    in -> new Result.Refused(Result.Refusal.read(in), in.getSmallNumber("position of a message")));
+                    in -> new Result.Refused(Result.Refusal.read(in), in.getSmallNumber("position of a message")))
+            .add(
+                    Result.Leased.class,
+                    (leased, out) -> writeLeased(leased, out.putVarint(leased.firstDeliveredAtMillis())),
+                    in -> readLeased(in, in.getNumber("time of the first delivery")))
+            .add(Result.Runs.class, ResultCodec::writeRuns, ResultCodec::readRuns)
+            .add(Result.Outcomes.class, ResultCodec::writeOutcomes, ResultCodec::readOutcomes)
+            .add(
+                    Result.Cancelled.class,
+                    (cancelled, out) -> out.putVarint(cancelled.id()).putVarint(cancelled.leasedId()),
+                    in -> new Result.Cancelled(in.getNumber("id"), in.getNumber("id of a leased message")));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
 
     /** The tag of a {@link Result.Refused} that identifies a message. */
     private static final int REFUSED_MESSAGE = 14;
+
+    /** The tag of a {@link Result.Leased} with the time of its first delivery. */
+    private static final int LEASED_WITH_TIME = 15;
+
+    private static final int RUNS = 16;
+
+    private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
     private ResultCodec() {}
 
@@ -154,6 +153,8 @@ public final class ResultCodec {
     private static int tag(Result result) {
         if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return REFUSED_MESSAGE;
+        } else if (result instanceof Result.Leased leased && leased.firstDeliveredAtMillis() > 0) {
+            return LEASED_WITH_TIME;
         }
         return result instanceof Result.Taken taken && !taken.hasOriginalBodies() ? TAKEN_AGAIN : RESULTS.tag(result);
     }
@@ -166,12 +167,81 @@ public final class ResultCodec {
     }
 
     static Result read(WireReader in) {
-        int tag = in.getByte();
+        return read(in.getByte(), in);
+    }
+
+    private static Result read(int tag, WireReader in) {
         Result result = RESULTS.read(tag, in);
         if (tag(result) != tag) {
             throw in.malformed("a result of tag " + tag(result) + " encoded with tag " + tag);
         }
         return result;
+    }
+
+    private static void writeLeased(Result.Leased leased, WireWriter out) {
+        out.putVarint(leased.queueUid())
+                .putVarint(leased.firstId())
+                .putVarint(leased.count())
+                .putVarint(leased.bodyQueue())
+                .putVarint(leased.firstBody())
+                .putVarint(leased.deliveryCount())
+                .putVarint(leased.entry())
+                .putVarint(leased.leaseMillis());
+    }
+
+    private static Result.Leased readLeased(WireReader in, long firstDeliveredAtMillis) {
+        return new Result.Leased(
+                in.getNumber("queue uid"),
+                in.getNumber("id"),
+                in.getSmallNumber("count"),
+                in.getNumber("body queue"),
+                in.getNumber("id of a body"),
+                in.getSmallNumber("number of deliveries"),
+                in.getNumber("entry of a delivery"),
+                in.getVarint(0, Setting.LEASE.max(), "lease"),
+                firstDeliveredAtMillis);
+    }
+
+    private static void writeRuns(Result.Runs runs, WireWriter out) {
+        out.putVarint(runs.parts().size());
+        runs.parts().forEach(part -> write(part, out));
+    }
+
+    private static Result.Runs readRuns(WireReader in) {
+        int count = in.getCount(2, Result.Runs.MAX_PARTS, 4, "number of runs");
+        List<Result> parts = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            int tag = in.getByte();
+            Result part = tag == RUNS ? null : read(tag, in); // deep nesting would overflow the stack
+            if (!(part instanceof Result.Taken || part instanceof Result.Leased)) {
+                throw in.malformed("a result of tag " + tag + " among runs");
+            }
+            parts.add(part);
+        }
+        return new Result.Runs(parts);
+    }
+
+    private static void writeOutcomes(Result.Outcomes sent, WireWriter out) {
+        out.putVarint(sent.outcomes().size());
+        for (Result.SendOutcome outcome : sent.outcomes()) {
+            out.putVarint(outcome.id())
+                    .putByte(OUTCOME_KINDS.indexOf(outcome.kind()))
+                    .putVarint(outcome.replacedId())
+                    .putVarint(outcome.leasedId());
+        }
+    }
+
+    private static Result.Outcomes readOutcomes(WireReader in) {
+        int count = in.getCount(1, Integer.MAX_VALUE, 4, "number of outcomes");
+        List<Result.SendOutcome> outcomes = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            outcomes.add(new Result.SendOutcome(
+                    in.getNumber("id"),
+                    OUTCOME_KINDS.get((int) in.getVarint(0, OUTCOME_KINDS.size() - 1, "outcome of a send")),
+                    in.getNumber("id of a replaced message"),
+                    in.getNumber("id of a leased message")));
+        }
+        return new Result.Outcomes(outcomes);
     }
 
     private static void writeSentEach(Result.SentEach sent, WireWriter out) {

@@ -47,7 +47,8 @@ final class ResultRuns extends AbstractList<Result> implements RandomAccess {
                             body,
                             leased.deliveryCount(),
                             leased.entry(),
-                            leased.leaseMillis());
+                            leased.leaseMillis(),
+                            leased.firstDeliveredAtMillis());
         }
         return result;
     }

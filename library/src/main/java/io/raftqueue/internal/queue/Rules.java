@@ -20,6 +20,8 @@ package io.raftqueue.internal.queue;
  * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
  * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes, among the keys of
  *     earlier levels
+ * @param restoresScheduling whether a returned message gets its priority and name back from its reserved headers
+ * @param recordsCreation whether a queue records when it was created
  * @param limits identical at all levels
  */
 record Rules(
@@ -34,6 +36,8 @@ record Rules(
         boolean fingerprintsTraceHeaders,
         boolean recordsFailures,
         boolean findsQuotedKeys,
+        boolean restoresScheduling,
+        boolean recordsCreation,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -47,14 +51,16 @@ record Rules(
      *     returnable
      * @param maxRecentTakes the number of taken messages, or runs, whose metadata is retained. Enough for 64 callers
      *     with maximum-size takes; about 10 MB of heap
+     * @param maxRecentSends the capacity of {@link RecentSends}; about 25 MB of heap
      */
     record Limits(
             int maxExpirations,
             int maxKeyEvictions,
             int maxSettledEvictions,
             int maxOlderReturnable,
-            int maxRecentTakes) {
-        static final Limits DEFAULT = new Limits(10_000, 1_000, 1_000, 5_000, 65_536);
+            int maxRecentTakes,
+            int maxRecentSends) {
+        static final Limits DEFAULT = new Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000);
     }
 
     static Rules of(int level) {
@@ -71,6 +77,8 @@ record Rules(
                 level6,
                 level6,
                 !level6,
+                level7,
+                level7,
                 level7,
                 level7,
                 Limits.DEFAULT);

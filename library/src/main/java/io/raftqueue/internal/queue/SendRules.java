@@ -1,16 +1,20 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.queue.AtomicSend.Keys;
 import io.raftqueue.internal.queue.Result.Refusal;
-import java.util.ArrayList;
+import io.raftqueue.internal.queue.Result.SendOutcome;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.SendingCommand.SendMode;
+import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the rules for sends, including idempotent ones: those with a key or with an ack. */
+/** Applies the rules for sends, including idempotent ones: those with a key, a retry id or an ack. */
 final class SendRules {
     private final Queues queues;
     final IdempotencyKeys keys;
+    final RecentSends recent = new RecentSends();
 
     SendRules(Queues queues) {
         this(queues, new IdempotencyKeys(queues));
@@ -21,10 +25,14 @@ final class SendRules {
         this.keys = keys;
     }
 
-    /** Sends the messages atomically. */
+    /** Sends messages without options atomically. */
     Result sendAll(QueueData queue, List<MessageBody> messages, BatchContext batch) {
         long bytes = 0;
-        for (MessageBody message : messages) {
+        for (int i = 0; i < messages.size(); i++) {
+            MessageBody message = messages.get(i);
+            if (queue.settings().isTooLarge(message)) {
+                return new Result.Refused(Refusal.TOO_LARGE, messages.size() > 1 ? i : -1);
+            }
             bytes += message.size();
         }
         if (!queue.hasCapacityFor(messages.size(), bytes)) {
@@ -33,69 +41,92 @@ final class SendRules {
         }
         long firstId = queue.nextId();
         batch.runs.stored(queue.uid(), queue.nextBody(), messages.size(), batch.slot);
-        messages.forEach(message -> queue.add(message, -1, -1, batch.time, queues.rules()));
+        messages.forEach(message -> queue.add(new OutgoingMessage(message, -1, -1), batch.time, queues.rules()));
         return new Result.Sent(firstId, messages.size());
     }
 
     /** Atomically sends the messages that are not duplicates. */
     Result sendEach(QueueData queue, SendingCommand.SendEach command, BatchContext batch) {
-        long time = batch.time;
-        long bytes = 0;
-        int newMessages = 0;
-        int firstExpiring = -1;
-        Map<String, Long> newKeys = new TreeMap<>(); // caches the content fingerprints, which are expensive to compute
-        for (int i = 0; i < command.bodies(); i++) {
-            SendingCommand.OutgoingMessage item = command.sendings().get(i);
-            MessageBody message = item.message();
-            IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
-            boolean keyed = message.key() != null && queue.setting(Setting.DEDUPLICATION_WINDOW) > 0;
-            long content = keyed || previous != null
-                    ? message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())
-                    : 0;
-            Long fingerprint = previous != null
-                    ? (Long) previous.fingerprint()
-                    : keyed ? newKeys.putIfAbsent(message.key(), content) : null;
-            if (fingerprint != null && fingerprint != content) {
-                return refused(Refusal.KEY_REUSED, i, command);
-            }
-            if (fingerprint == null) {
-                bytes += message.size();
-                newMessages++;
-                firstExpiring = firstExpiring < 0 && expiresBeforeDelivery(queue.settings(), item) ? i : firstExpiring;
-            }
+        SendMode mode = command.mode();
+        String retryId = mode == null ? null : mode.retryId();
+        if (retryId == null) {
+            return checkAndStore(command, batch);
         }
-        if (firstExpiring >= 0) {
-            return refused(Refusal.EXPIRES_FIRST, firstExpiring, command);
+        UUID hash = IdempotencyKeys.hash(queue.uid(), retryId);
+        long content = command.bodies();
+        for (OutgoingMessage item : command.sendings()) {
+            content = item.message().fingerprint(content, false);
         }
-        if (!newKeys.isEmpty() && !keys.hasCapacityFor(newKeys.size(), time)) {
-            return new Result.Refused(Refusal.TOO_MANY_KEYS);
+        long firstId = recent.find(hash, content, batch.time);
+        if (firstId > 0) {
+            return new Result.Sent(firstId, command.bodies());
         }
-        if (newMessages > 0 && !queue.hasCapacityFor(newMessages, bytes)) {
-            queue.countRefused(newMessages);
-            return new Result.Refused(Refusal.QUEUE_FULL);
+        Result result = checkAndStore(command, batch);
+        if (result instanceof Result.Sent sent) {
+            recent.add(
+                    hash,
+                    content,
+                    sent.firstId(),
+                    batch.time,
+                    queues.rules().limits().maxRecentSends());
         }
-        List<Long> ids = new ArrayList<>(command.bodies());
-        for (int i = 0; i < command.bodies(); i++) {
-            ids.add(send(queue, command.sendings().get(i), newKeys, batch.slot + i, batch));
-        }
-        return new Result.SentEach(ids);
+        return result;
     }
 
-    private Result refused(Refusal reason, int position, SendingCommand.SendEach command) {
-        return new Result.Refused(
-                reason, queues.rules().reportsRefusedPosition() && command.bodies() > 1 ? position : -1);
+    private Result checkAndStore(SendingCommand.SendEach command, BatchContext batch) {
+        SendMode mode = command.mode();
+        Keys onKey = mode != null && mode.firstWins() ? Keys.FIRST_WINS : Keys.COMPARED;
+        var send = new AtomicSend(batch, onKey, command.sendings(), position -> command.queue());
+        Result.Refused refused = send.check();
+        if (refused != null) {
+            boolean positioned = queues.rules().reportsRefusedPosition()
+                    && command.bodies() > 1
+                    && refused.reason() != Refusal.QUEUE_FULL;
+            return positioned ? refused : new Result.Refused(refused.reason());
+        }
+        List<SendOutcome> outcomes = send.store();
+        if (mode == null) {
+            return new Result.SentEach(ids(outcomes));
+        }
+        boolean plain =
+                outcomes.stream().allMatch(each -> each.kind() == SendOutcome.Kind.STORED && each.leasedId() == 0);
+        return plain ? new Result.Sent(outcomes.get(0).id(), outcomes.size()) : new Result.Outcomes(outcomes);
     }
 
-    private boolean expiresBeforeDelivery(ReplicatedQueueStats.Settings settings, SendingCommand.OutgoingMessage item) {
-        boolean grouped = item.message().group() != null;
-        return queues.rules().checksTimes()
-                && settings.expiresBeforeDelivery(grouped, item.delayMillis(), item.timeToLiveMillis());
+    private static List<Long> ids(List<SendOutcome> outcomes) {
+        return outcomes.stream().map(SendOutcome::id).toList();
     }
 
-    private IdempotencyKeys.@Nullable Sent findPreviousSend(QueueData queue, MessageBody message, long time) {
-        String key = message.key();
-        IdempotencyKeys.Sent previous = key == null ? null : keys.find(queue, storedForm(key), time);
-        if (key == null || previous != null || !queues.rules().findsQuotedKeys()) {
+    /** Atomically sends messages to several queues. */
+    Result sendMany(SendingCommand.SendMany command, BatchContext batch) {
+        AtomicSend send = atomicSend(command.sends(), Keys.COMPARED, batch);
+        Result.Refused refused = send.check();
+        return refused != null ? refused : new Result.Outcomes(send.store());
+    }
+
+    private static AtomicSend atomicSend(List<TargetedSend> sends, Keys keys, BatchContext batch) {
+        return new AtomicSend(
+                batch,
+                keys,
+                sends.stream().map(TargetedSend::sending).toList(),
+                position -> sends.get(position).queue());
+    }
+
+    /** Removes the waiting message with this name. */
+    Result cancel(QueueData queue, String name, BatchContext batch) {
+        UUID hash = NameIndex.hash(name);
+        TrackedMessage waiting = queue.tracked.names.waiting(hash);
+        TrackedMessage leased = queue.tracked.names.leased(hash);
+        if (waiting != null) {
+            queue.purge(waiting, batch.runs);
+        }
+        return new Result.Cancelled(waiting == null ? 0 : waiting.id, leased == null ? 0 : leased.id);
+    }
+
+    /** Returns the send that used this idempotency key within the queue's window, or null. */
+    IdempotencyKeys.@Nullable Sent findKey(QueueData queue, String key, long time) {
+        IdempotencyKeys.Sent previous = keys.find(queue, storedForm(key), time);
+        if (previous != null || !queues.rules().findsQuotedKeys()) {
             return previous;
         }
         // Release 97e8cd0 kept the quotes of the HTTP header as part of the key, and a retry may span the upgrade.
@@ -104,33 +135,13 @@ final class SendRules {
         return keys.find(queue, quoted, time);
     }
 
+    void addKey(QueueData queue, String key, long content, long id, long time) {
+        keys.add(queue, storedForm(key), content, id, time);
+    }
+
     /** Marks new keys that start with a quote, so that only those of earlier levels match their unquoted form. */
     private String storedForm(String key) {
         return queues.rules().findsQuotedKeys() && key.startsWith("\"") ? "\n" + key : key;
-    }
-
-    /** Sends a message unless its key was already used, even earlier in the same command. Returns the message's id. */
-    private long send(
-            QueueData queue,
-            SendingCommand.OutgoingMessage sending,
-            Map<String, Long> newKeys,
-            int slot,
-            BatchContext batch) {
-        long time = batch.time;
-        MessageBody message = sending.message();
-        String key = message.key();
-        Long content = key == null ? null : newKeys.get(key);
-        IdempotencyKeys.Sent previous = findPreviousSend(queue, message, time);
-        if (previous != null) {
-            return previous.id();
-        }
-        long id = queue.nextId();
-        batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
-        queue.add(message, sending.delayMillis(), sending.timeToLiveMillis(), time, queues.rules());
-        if (key != null && content != null) {
-            keys.add(queue, storedForm(key), content, id, time);
-        }
-        return id;
     }
 
     /** Atomically acknowledges a delivery and sends messages. Idempotent. */
@@ -143,16 +154,14 @@ final class SendRules {
         if (acked == null) {
             return new Result.Settled(List.of(0));
         }
-        Refusal refusal = checkSends(queue, acked, command);
-        if (refusal != null) {
-            return new Result.Refused(refusal);
+        AtomicSend send = atomicSend(command.sends(), Keys.IGNORED, batch);
+        Result.Refused refused = send.checkWithAck(queue, acked);
+        if (refused != null) {
+            return refused.reason() == Refusal.TOO_LARGE ? refused : new Result.Refused(refused.reason());
         }
-        List<Long> ids = new ArrayList<>(command.bodies());
-        for (int i = 0; i < command.bodies(); i++) {
-            ids.add(send(command.sends().get(i), batch.slot + i, batch.time, batch.runs));
-        }
+        List<Long> ids = ids(send.store());
         queues.settled.recordAckWithSends(
-                queue.uid(), command.delivery(), new SettledDeliveries.Sent(fingerprint(command), List.copyOf(ids)));
+                queue.uid(), command.delivery(), new SettledDeliveries.Sent(fingerprint(command), ids));
         batch.deliveries.ack(queue, new DeliveryCommand.Ack(queue.name(), queue.uid(), List.of(command.delivery())));
         return new Result.SentEach(ids);
     }
@@ -171,51 +180,5 @@ final class SendRules {
         return previous.fingerprint() == fingerprint(command)
                 ? new Result.SentEach(previous.ids())
                 : new Result.Refused(Refusal.KEY_REUSED);
-    }
-
-    private long send(SendingCommand.TargetedSend to, int slot, long time, ChangeRuns runs) {
-        QueueData target = queues.find(to.queue());
-        if (target == null) {
-            target = queues.create(to.queue());
-        }
-        if (target == null) {
-            throw new IllegalStateException(
-                    "cannot create queue " + to.queue() + " although the queue limit was checked");
-        }
-        queues.touched.add(target);
-        long id = target.nextId();
-        runs.stored(target.uid(), target.nextBody(), 1, slot);
-        target.add(to.message(), to.sending().delayMillis(), to.sending().timeToLiveMillis(), time, queues.rules());
-        return id;
-    }
-
-    /** Returns why the messages cannot all be sent, or null. The acknowledged message frees capacity for them. */
-    private @Nullable Refusal checkSends(QueueData queue, TrackedMessage acked, SendingCommand.AckAndSend command) {
-        TreeMap<String, List<MessageBody>> byQueue = new TreeMap<>();
-        for (SendingCommand.TargetedSend to : command.sends()) {
-            QueueData target = queues.find(to.queue());
-            if (expiresBeforeDelivery(
-                    target == null ? ReplicatedQueueStats.Settings.INITIAL : target.settings(), to.sending())) {
-                return Refusal.EXPIRES_FIRST;
-            }
-            byQueue.computeIfAbsent(to.queue(), name -> new ArrayList<>()).add(to.message());
-        }
-        int created = 0;
-        for (Map.Entry<String, List<MessageBody>> item : byQueue.entrySet()) {
-            QueueData target = queues.find(item.getKey());
-            int count = item.getValue().size();
-            long bytes = item.getValue().stream()
-                    .mapToLong(message -> message.size())
-                    .sum();
-            boolean sameQueue = target == queue;
-            if (target == null) {
-                created++;
-            } else if (!target.hasCapacityFor(sameQueue ? count - 1 : count, sameQueue ? bytes - acked.bytes : bytes)) {
-                queues.touched.add(target);
-                target.countRefused(count);
-                return Refusal.QUEUE_FULL;
-            }
-        }
-        return queues.hasCapacityFor(created) ? null : Refusal.TOO_MANY_QUEUES;
     }
 }

@@ -3,7 +3,8 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.SettleCommand;
-import io.raftqueue.internal.queue.EncodedMessages.WithTimes;
+import io.raftqueue.internal.queue.EncodedMessages.WithOptions;
+import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
@@ -12,59 +13,71 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends with per-message options, or combined with an ack. */
+/** Sends with per-message options, to several queues or combined with an ack, and their cancellation. */
 public sealed interface SendingCommand extends Command {
     /**
      * Sends messages atomically. A message whose idempotency key was used on this queue within the deduplication window
      * is not stored again and receives the original id.
+     *
+     * @param mode null for the format before level 7, whose result is {@link Result.SentEach}. Otherwise the result is
+     *     {@link Result.Outcomes}, or {@link Result.Sent} if all messages were simply stored
      */
-    record SendEach(String queue, List<OutgoingMessage> sendings) implements SendingCommand {
+    record SendEach(
+            String queue,
+            List<OutgoingMessage> sendings,
+            @Nullable SendMode mode) implements SendingCommand {
         public SendEach {
-            sendings = sendings instanceof WithTimes ? sendings : List.copyOf(sendings);
+            sendings = sendings instanceof WithOptions ? sendings : List.copyOf(sendings);
             if (sendings.isEmpty()) {
                 throw new IllegalArgumentException("a SendEach to queue " + queue + " carries no message");
             }
+            if (mode == null && WithOptions.hasScheduling(sendings)) {
+                mode = SendMode.DEFAULT;
+            }
+        }
+
+        public SendEach(String queue, List<OutgoingMessage> sendings) {
+            this(queue, sendings, null);
         }
 
         @Override
         public CommandTag tag() {
-            return CommandTag.SEND_EACH;
+            return mode == null ? CommandTag.SEND_EACH : CommandTag.SEND_EACH_WITH_MODE;
         }
 
         @Override
         public void writeNumbers(LongConsumer out) {
             out.accept(sendings.size());
-            for (int i = 0; i < sendings.size(); i++) {
-                if (sendings instanceof WithTimes encoded) {
-                    out.accept(encoded.delayMillis(i) + 1);
-                    out.accept(encoded.timeToLiveMillis(i) + 1);
-                } else {
-                    out.accept(sendings.get(i).delayMillis() + 1);
-                    out.accept(sendings.get(i).timeToLiveMillis() + 1);
-                }
+            WithOptions.write(sendings, mode == null ? WithOptions.TIMES : WithOptions.ALL, out);
+            if (mode != null) {
+                out.accept(mode.requiresQueue() ? 1 : 0);
+                out.accept(mode.firstWins() ? 1 : 0);
+            }
+        }
+
+        @Override
+        public void writeTexts(Consumer<String> out) {
+            if (mode != null) {
+                out.accept(mode.retryId() == null ? "" : mode.retryId());
             }
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            int count = bodies.count(in);
-            long[] times = new long[2 * count];
-            for (int i = 0; i < times.length; i++) {
-                times[i] = in.getNumber(i % 2 == 0 ? "delay" : "time to live") - 1;
-            }
-            List<OutgoingMessage> decoded = new ArrayList<>();
-            List<MessageBody> messages = bodies.next(count, in, (message, index) -> {
-                var sending = new OutgoingMessage(message, times[2 * index], times[2 * index + 1]);
-                if (count <= CommandCodec.EAGER_DECODE_LIMIT) { // otherwise the object is created only for validation
-                    decoded.add(sending);
-                }
-            });
+            return new SendEach(queue, WithOptions.read(in, bodies, WithOptions.TIMES));
+        }
+
+        static Command readWithMode(String queue, WireReader in, Bodies bodies) {
+            List<OutgoingMessage> sendings = WithOptions.read(in, bodies, WithOptions.ALL);
+            boolean requiresQueue = in.getFlag();
+            boolean firstWins = in.getFlag();
+            String retryId = in.getString(SendMode.MAX_RETRY_ID_LENGTH, "retry id");
             return new SendEach(
-                    queue, messages instanceof EncodedMessages encoded ? new WithTimes(encoded, times) : decoded);
+                    queue, sendings, new SendMode(requiresQueue, firstWins, retryId.isEmpty() ? null : retryId));
         }
 
         @Override
         public @Nullable EncodedMessages encodedBodies() {
-            return sendings instanceof WithTimes encoded ? encoded.messages : null;
+            return sendings instanceof WithOptions encoded ? encoded.messages : null;
         }
 
         @Override
@@ -79,12 +92,133 @@ public sealed interface SendingCommand extends Command {
 
         @Override
         public boolean createsQueue() {
-            return true;
+            return mode == null || !mode.requiresQueue();
         }
 
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
             return batch.sends.sendEach(queue, this, batch);
+        }
+
+        @Override
+        public Result resultForMissingQueue(BatchContext batch) {
+            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
+        }
+    }
+
+    /**
+     * How a {@link SendEach} of level 7 is applied.
+     *
+     * @param requiresQueue whether it is refused instead of creating the queue
+     * @param firstWins whether a known key with different content counts as a duplicate instead of being refused
+     * @param retryId identifies repetitions of a send without keys and names: see {@link RecentSends}. Up to
+     *     {@value #MAX_RETRY_ID_LENGTH} printable ASCII characters, or null
+     */
+    record SendMode(
+            boolean requiresQueue,
+            boolean firstWins,
+            @Nullable String retryId) {
+        public static final SendMode DEFAULT = new SendMode(false, false, null);
+
+        public static final int MAX_RETRY_ID_LENGTH = 128;
+
+        public SendMode {
+            if (retryId != null
+                    && (retryId.isEmpty()
+                            || retryId.length() > MAX_RETRY_ID_LENGTH
+                            || retryId.chars().anyMatch(c -> c < ' ' || c > '~'))) {
+                throw new IllegalArgumentException(
+                        "a retry id must have 1 to " + MAX_RETRY_ID_LENGTH + " printable ASCII characters");
+            }
+        }
+    }
+
+    /**
+     * Sends messages to several queues atomically, and creates those that do not exist. Keys work as in
+     * {@link SendEach}. The result is {@link Result.Outcomes}.
+     *
+     * @param queue the queue of the first message
+     */
+    record SendMany(String queue, List<TargetedSend> sends) implements SendingCommand {
+        public SendMany {
+            sends = List.copyOf(sends);
+            if (sends.isEmpty() || sends.size() > AckAndSend.MAX_SENDS) {
+                throw new IllegalArgumentException("1 to " + AckAndSend.MAX_SENDS
+                        + " messages are sent to several queues in one step, not " + sends.size());
+            }
+            if (!queue.equals(sends.get(0).queue())) {
+                throw new IllegalArgumentException("the first message is not for queue " + queue);
+            }
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.SEND_MANY;
+        }
+
+        @Override
+        public void writeNumbers(LongConsumer out) {
+            TargetedSend.writeAll(sends, WithOptions.ALL, out);
+        }
+
+        @Override
+        public void forEachOtherQueue(Consumer<String> out) {
+            sends.forEach(send -> out.accept(send.queue()));
+        }
+
+        static Command read(String queue, WireReader in, Bodies bodies) {
+            return new SendMany(queue, TargetedSend.readAll(in, bodies, WithOptions.ALL));
+        }
+
+        @Override
+        public int bodies() {
+            return sends.size();
+        }
+
+        @Override
+        public MessageBody body(int index) {
+            return sends.get(index).message();
+        }
+
+        @Override
+        public Result apply(QueueData queue, BatchContext batch) {
+            return batch.sends.sendMany(this, batch);
+        }
+
+        @Override
+        public Result resultForMissingQueue(BatchContext batch) {
+            return batch.sends.sendMany(this, batch);
+        }
+    }
+
+    /** Removes the ready or delayed message with this name. A leased one is only reported. */
+    record Cancel(String queue, String name) implements SendingCommand {
+        public Cancel {
+            MessageName.checked(name);
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.CANCEL;
+        }
+
+        @Override
+        public void writeTexts(Consumer<String> out) {
+            out.accept(name);
+        }
+
+        static Command read(String queue, WireReader in, Bodies bodies) {
+            return new Cancel(queue, in.getString(MessageName.MAX_BYTES, "name of a message"));
+        }
+
+        @Override
+        public Result apply(QueueData queue, BatchContext batch) {
+            return batch.sends.cancel(queue, name, batch);
+        }
+
+        @Override
+        public Result resultForMissingQueue(BatchContext batch) {
+            return new Result.Cancelled(0, 0);
         }
     }
 
@@ -94,8 +228,19 @@ public sealed interface SendingCommand extends Command {
      * @param delayMillis the delay before it becomes ready; -1 to use the queue's setting
      * @param timeToLiveMillis its TTL from the send, or 0 for none; -1 to use the queue's setting
      */
-    record OutgoingMessage(MessageBody message, long delayMillis, long timeToLiveMillis) {
+    record OutgoingMessage(MessageBody message, long delayMillis, long timeToLiveMillis, Scheduling scheduling) {
+        public OutgoingMessage(MessageBody message, long delayMillis, long timeToLiveMillis) {
+            this(message, delayMillis, timeToLiveMillis, Scheduling.NONE);
+        }
+
         public OutgoingMessage {
+            if ((scheduling.priority() > 0 || scheduling.isNamed()) && message.group() != null) {
+                throw new IllegalArgumentException(
+                        "a message of a group is in order with the others: it has no priority and no name");
+            }
+            if (scheduling.isNamed() && message.name() == null) {
+                throw new IllegalArgumentException("a named message has no header " + MessageBody.NAME);
+            }
             if (delayMillis < -1
                     || delayMillis > Setting.DELAY.max()
                     || timeToLiveMillis < -1
@@ -107,6 +252,15 @@ public sealed interface SendingCommand extends Command {
                 throw new IllegalArgumentException(
                         "a message of a group is in order with the others: it cannot be delayed");
             }
+        }
+
+        /** Whether the message has no option, so that {@link Command.Send} can carry it. */
+        public boolean isPlain() {
+            return message.key() == null
+                    && message.group() == null
+                    && delayMillis < 0
+                    && timeToLiveMillis < 0
+                    && scheduling.number() == 0;
         }
     }
 
@@ -129,12 +283,21 @@ public sealed interface SendingCommand extends Command {
             return List.of(delivery);
         }
 
-        /** The timed format adds the delay and TTL of each message. */
+        /** Returns how many options of each message are written: only as many as any of them has. */
+        private int optionCount() {
+            if (sends.stream().anyMatch(send -> send.sending().scheduling().number() != 0)) {
+                return WithOptions.ALL;
+            }
+            return sends.stream().anyMatch(TargetedSend::hasTimes) ? WithOptions.TIMES : 0;
+        }
+
         @Override
         public CommandTag tag() {
-            return sends.stream().anyMatch(TargetedSend::hasTimes)
-                    ? CommandTag.ACK_AND_SEND_TIMED
-                    : CommandTag.ACK_AND_SEND;
+            return switch (optionCount()) {
+                case WithOptions.ALL -> CommandTag.ACK_AND_SEND_SCHEDULED;
+                case WithOptions.TIMES -> CommandTag.ACK_AND_SEND_TIMED;
+                default -> CommandTag.ACK_AND_SEND;
+            };
         }
 
         @Override
@@ -142,13 +305,7 @@ public sealed interface SendingCommand extends Command {
             out.accept(queueUid);
             out.accept(delivery.id());
             out.accept(delivery.entry());
-            out.accept(sends.size());
-            if (tag() == CommandTag.ACK_AND_SEND_TIMED) {
-                for (TargetedSend send : sends) {
-                    out.accept(send.sending().delayMillis() + 1);
-                    out.accept(send.sending().timeToLiveMillis() + 1);
-                }
-            }
+            TargetedSend.writeAll(sends, optionCount(), out);
         }
 
         @Override
@@ -157,27 +314,20 @@ public sealed interface SendingCommand extends Command {
         }
 
         static Command read(String queue, WireReader in, Bodies bodies) {
-            return read(queue, in, bodies, false);
+            return read(queue, in, bodies, 0);
         }
 
         static Command readTimed(String queue, WireReader in, Bodies bodies) {
-            return read(queue, in, bodies, true);
+            return read(queue, in, bodies, WithOptions.TIMES);
         }
 
-        private static Command read(String queue, WireReader in, Bodies bodies, boolean timed) {
-            long uid = CommandCodec.readUid(in);
-            Delivery delivery = Delivery.read(in);
-            int count = bodies.count(in);
-            long[] times = new long[2 * count];
-            for (int i = 0; i < times.length; i++) {
-                times[i] = timed ? in.getNumber("delay or time to live") - 1 : -1;
-            }
-            List<TargetedSend> sends = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                String name = Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name"));
-                sends.add(new TargetedSend(name, new OutgoingMessage(bodies.next(in), times[2 * i], times[2 * i + 1])));
-            }
-            return new AckAndSend(queue, uid, delivery, sends);
+        static Command readScheduled(String queue, WireReader in, Bodies bodies) {
+            return read(queue, in, bodies, WithOptions.ALL);
+        }
+
+        private static Command read(String queue, WireReader in, Bodies bodies, int optionCount) {
+            return new AckAndSend(
+                    queue, CommandCodec.readUid(in), Delivery.read(in), TargetedSend.readAll(in, bodies, optionCount));
         }
 
         @Override
@@ -201,8 +351,11 @@ public sealed interface SendingCommand extends Command {
                 fingerprint = send.message().fingerprint(fingerprint, includeTraceHeaders) * 31
                         + send.queue().hashCode();
                 if (send.hasTimes()) {
-                    fingerprint = (fingerprint * 31 + send.sending().delayMillis()) * 31
-                            + send.sending().timeToLiveMillis();
+                    long delay = send.sending().scheduling().fixedTime()
+                            ? 0
+                            : send.sending().delayMillis();
+                    fingerprint =
+                            (fingerprint * 31 + delay) * 31 + send.sending().timeToLiveMillis();
                 }
             }
             return fingerprint;
@@ -230,6 +383,20 @@ public sealed interface SendingCommand extends Command {
 
         public MessageBody message() {
             return sending.message();
+        }
+
+        private static void writeAll(List<TargetedSend> sends, int optionCount, LongConsumer out) {
+            out.accept(sends.size());
+            WithOptions.write(sends.stream().map(TargetedSend::sending).toList(), optionCount, out);
+        }
+
+        private static List<TargetedSend> readAll(WireReader in, Bodies bodies, int optionCount) {
+            List<TargetedSend> sends = new ArrayList<>();
+            for (OutgoingMessage sending : WithOptions.read(in, bodies, optionCount)) {
+                sends.add(new TargetedSend(
+                        Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name")), sending));
+            }
+            return sends;
         }
 
         private boolean hasTimes() {

@@ -38,7 +38,17 @@ public enum Setting {
     KEEP_EXPIRED(10, 5, 0, 1, 0),
 
     /** How long an idempotency key is retained. */
-    DEDUPLICATION_WINDOW(11, 5, 0, 604_800_000, 600_000);
+    DEDUPLICATION_WINDOW(11, 5, 0, 604_800_000, 600_000),
+    /** The maximum number of messages that are leased at once; 0 for {@link ReplicatedQueueStats#MAX_LEASED}. */
+    MAX_LEASED(12, 7, 0, ReplicatedQueueStats.MAX_LEASED, 0),
+    /** The number of messages that may be leased or taken per {@link #RATE_PERIOD}; 0 for no limit. */
+    RATE_MESSAGES(13, 7, 0, 1_000_000, 0),
+    /** The period of the rate limit. */
+    RATE_PERIOD(14, 7, 1, 86_400_000, 1_000),
+    /** The maximum payload bytes of a new message; 0 if only the limits of the nodes apply. */
+    MAX_MESSAGE_BYTES(15, 7, 0, Integer.MAX_VALUE, 0),
+    /** 1 for an SQS FIFO queue, whose {@link #DELAY} also applies to groups. Fixed when the queue is created. */
+    FIFO(16, 7, 0, 1, 0);
 
     private final int number;
     private final int level;

@@ -35,6 +35,7 @@ import java.util.function.IntFunction;
  *            evicted one; varint number of minutes, each: varint time, entry, end; then see {@link SettledRecords#write}
  * taken (5)  metadata of recently taken messages: see {@link RecentTakes#write}
  * clients (6) client sessions: see {@link ClientSessions#write}
+ * sends (7)  recent sends with a retry id, in the format of the keys of one queue
  * queues     varint count, then each, ascending by name:
  *              string name, varint uid, first id of the range, taken, purged, refused, maxMessages, maxBytes
  *              varint number of buckets; if any: byte log2 of the bucket size, or (5) 1 if the first is partial, else 0;
@@ -48,9 +49,11 @@ import java.util.function.IntFunction;
  *              (5) bodies: varint number retained in the log, varint number of gaps, each: distance minus 1, length
  *              minus 1, bytes; secondary bodies: varint uid; if it is not 0: varint next body, then the same, and (6)
  *              {@link MovedBodies#write}
- *              (5) tracked messages: see {@link TrackedMessages#write}
+ *              (5) tracked messages: see {@link TrackedMessagesCodec}
  *              (5) the holes and expiry times of the range: see {@link MessageIdRange#write}
- *              (7) varint count of failed deliveries
+ *              (7) the settings of that level; varint count of failed deliveries; string dead-letter queue, empty: none;
+ *              varint creation and modification time; varint number of labels, each, ascending: strings name and value;
+ *              with a rate limit: varint credit and time of its {@link TokenBucket}
  * </pre>
  */
 final class StateSnapshot {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param blockedBy the id of the message that it waits for if it is blocked; 0 otherwise, or if that is unknown
  * @param diedAt the cluster time at which it was dead-lettered; 0 if it is not a dead letter, or if that is unknown
  * @param consumer the name of the consumer that holds its lease; null if it is not leased or the consumer gave none
+ * @param lostName whether a later message has taken the name in its headers
  */
 public record StoredMessage(
         long id,
@@ -30,11 +31,13 @@ public record StoredMessage(
         long errorBody,
         long blockedBy,
         long diedAt,
-        @Nullable String consumer) {
+        @Nullable String consumer,
+        int priority,
+        boolean lostName) {
 
     /** Creates a ready message that was never delivered. */
     public StoredMessage(long id, long bodyQueue, long body) {
-        this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0, 0, 0, null);
+        this(id, bodyQueue, body, StoredState.READY, false, 0, 0, 0, null, 0, 0, 0, 0, null, 0, false);
     }
 
     /** Returns a copy with the given expiry time. */
@@ -55,7 +58,9 @@ public record StoredMessage(
                         errorBody,
                         blockedBy,
                         diedAt,
-                        consumer);
+                        consumer,
+                        priority,
+                        lostName);
     }
 
     static StoredMessage of(TrackedMessage message, long blockedBy, long errorQueue) {
@@ -74,6 +79,8 @@ public record StoredMessage(
                 message.errorBody,
                 blockedBy,
                 dead ? message.until : 0,
-                message.state == StoredState.LEASED ? message.consumer : null);
+                message.state == StoredState.LEASED ? message.consumer : null,
+                message.priority,
+                message.hasLostName());
     }
 }

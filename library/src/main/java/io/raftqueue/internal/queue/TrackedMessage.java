@@ -62,10 +62,24 @@ final class TrackedMessage {
     /** The number of the last error text among the secondary bodies, or 0. */
     long errorBody;
 
-    long errorBytes;
+    int errorBytes;
 
     /** Whether the queue was purged while the message was leased, so that it must not be redelivered. */
     boolean purged;
+
+    /** 0 to {@link MessageBody#MAX_PRIORITY}; always 0 in a group. */
+    byte priority;
+
+    /** Null for most messages, which keeps this object at 128 bytes. */
+    private @Nullable Extras extras;
+
+    private static final class Extras {
+        @Nullable
+        UUID name;
+
+        boolean lostName;
+        long firstDeliveredAtMillis;
+    }
 
     TrackedMessage(long id, long bodyQueue, long body, long bytes, long sentAtMillis) {
         this.id = id;
@@ -73,6 +87,50 @@ final class TrackedMessage {
         this.body = body;
         this.bytes = bytes;
         this.sentAtMillis = sentAtMillis;
+    }
+
+    private Extras extras() {
+        if (extras == null) {
+            extras = new Extras();
+        }
+        return extras;
+    }
+
+    /** Returns the {@link NameIndex#hash} of the message's name, or null. A dead letter keeps it for a requeue. */
+    @Nullable
+    UUID name() {
+        return extras == null ? null : extras.name;
+    }
+
+    void setName(UUID hash) {
+        extras().name = hash;
+    }
+
+    /** Whether another message took its name while it was leased, dead or taken. It has the hash until its lease ends. */
+    boolean hasLostName() {
+        return extras != null && extras.lostName;
+    }
+
+    void loseName() {
+        extras().lostName = true;
+    }
+
+    void forgetName() {
+        extras().name = null;
+    }
+
+    /** See {@link DeliveryCommand.Lease#epochMillis}; 0 if no lease recorded it. */
+    long firstDeliveredAtMillis() {
+        return extras == null ? 0 : extras.firstDeliveredAtMillis;
+    }
+
+    void setFirstDeliveredAt(long epochMillis) {
+        extras().firstDeliveredAtMillis = epochMillis;
+    }
+
+    /** Returns the message with the lower id, or null if both are null. */
+    static @Nullable TrackedMessage older(@Nullable TrackedMessage one, @Nullable TrackedMessage other) {
+        return one == null || (other != null && other.id < one.id) ? other : one;
     }
 
     /** Invalidates the receipt of the latest delivery. */

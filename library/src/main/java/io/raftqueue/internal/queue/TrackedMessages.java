@@ -1,12 +1,8 @@
 package io.raftqueue.internal.queue;
 
-import io.raftqueue.internal.text.ConsumerName;
-import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,23 +12,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link TrackedMessage}s of one queue, indexed by id, by state and by due time. */
+/** The {@link TrackedMessage}s of one queue, indexed by id, state, due time, priority and name. */
 final class TrackedMessages {
     private static final int STATE_COUNT = StoredState.values().length;
-
-    // Flags combined with the state number in a snapshot.
-    private static final int SECONDARY_BODY = 8;
-    private static final int DELIVERED = 16;
-    private static final int ERROR = 32;
-    private static final int PURGED = 64;
-    private static final int REDELIVERED = 128;
-    private static final int FENCED = 256;
-    private static final int EXPIRES = 512;
-    private static final int GROUPED = 1_024;
-    private static final int OWN_TIME_TO_LIVE = 2_048;
-    // From level 7 on.
-    private static final int DIED_AT = 4_096;
-    private static final int CONSUMER = 8_192;
 
     /** The time at which a message's lease, delay or TTL expires. */
     private record Due(long at, long id) implements Comparable<Due> {
@@ -47,7 +29,10 @@ final class TrackedMessages {
     /** The dead letters. */
     private final TreeMap<Long, TrackedMessage> dead = new TreeMap<>();
 
-    /** The messages that are available now. */
+    final PriorityIndex prioritized = new PriorityIndex();
+    final NameIndex names = new NameIndex();
+
+    /** The messages without a priority that are available now. */
     private final TreeMap<Long, TrackedMessage> ready = new TreeMap<>();
 
     /** The oldest ready message of each group that has no available one. */
@@ -69,7 +54,7 @@ final class TrackedMessages {
 
     /** Returns the number of ready messages that are blocked by another message of their group. */
     int blocked() {
-        return count(StoredState.READY) - ready.size();
+        return count(StoredState.READY) - ready.size() - prioritized.size();
     }
 
     int groups() {
@@ -105,7 +90,7 @@ final class TrackedMessages {
     }
 
     boolean isAvailable(TrackedMessage message) {
-        return ready.containsKey(message.id);
+        return message.priority > 0 ? message.state == StoredState.READY : ready.containsKey(message.id);
     }
 
     /** Returns the id of the message that this one waits for, or 0 if it is not blocked by its group. */
@@ -117,30 +102,32 @@ final class TrackedMessages {
     /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
     @Nullable
     TrackedMessage oldestReady() {
-        TrackedMessage available = firstReady();
-        if (blockedHeads.isEmpty()) {
-            return available;
-        }
-        TrackedMessage blocked = blockedHeads.firstEntry().getValue();
-        return available != null && available.id < blocked.id ? available : blocked;
+        return TrackedMessage.older(TrackedMessage.older(first(ready), first(blockedHeads)), prioritized.oldest());
+    }
+
+    private static @Nullable TrackedMessage first(TreeMap<Long, TrackedMessage> index) {
+        return index.isEmpty() ? null : index.firstEntry().getValue();
     }
 
     /** Returns the next message to deliver, or null. */
     @Nullable
     TrackedMessage firstReady() {
-        return ready.isEmpty() ? null : ready.firstEntry().getValue();
+        return prioritized.size() == 0
+                ? first(ready)
+                : prioritized.highest().iterator().next();
     }
 
     /** Returns the first run of available messages with consecutive ids and bodies, and equal delivery counts. */
     List<TrackedMessage> readyRun(int max, long maxBytes, long time) {
         var run = new ArrayList<TrackedMessage>();
         long bytes = 0;
-        for (TrackedMessage next : ready.values()) {
+        for (TrackedMessage next : prioritized.size() == 0 ? ready.values() : prioritized.highest()) {
             TrackedMessage head = run.isEmpty() ? next : run.get(0);
             boolean consecutive = next.id == head.id + run.size()
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
-                    && next.deliveries == head.deliveries;
+                    && next.deliveries == head.deliveries
+                    && next.firstDeliveredAtMillis() == head.firstDeliveredAtMillis();
             bytes += next.bytes;
             boolean overLimit = maxBytes > 0 && bytes > maxBytes && !run.isEmpty();
             if (run.size() == max || !consecutive || overLimit || next.hasExpired(time)) {
@@ -196,6 +183,8 @@ final class TrackedMessages {
         byId.clear();
         dead.clear();
         ready.clear();
+        prioritized.clear();
+        names.clear();
         blockedHeads.clear();
         groups.clear();
         due.clear();
@@ -210,6 +199,13 @@ final class TrackedMessages {
         unindex(message);
         message.state = state;
         message.until = until;
+        index(message);
+    }
+
+    /** Takes the name from a message, so that a new one can have it. */
+    void supersede(TrackedMessage message) {
+        unindex(message);
+        message.loseName();
         index(message);
     }
 
@@ -231,8 +227,14 @@ final class TrackedMessages {
             Group group = groups.computeIfAbsent(message.group, hash -> new Group());
             group.add(message);
             refresh(group);
+        } else if (message.state == StoredState.READY && message.priority > 0) {
+            prioritized.add(message);
         } else if (message.state == StoredState.READY) {
             ready.put(message.id, message);
+        }
+        UUID name = message.name();
+        if (name != null && !message.state.isDead()) {
+            names.add(message, name);
         }
         long at = dueAt(message);
         if (at > 0) {
@@ -281,192 +283,18 @@ final class TrackedMessages {
             if (group.isEmpty()) {
                 groups.remove(message.group);
             }
+        } else if (message.state == StoredState.READY && message.priority > 0) {
+            prioritized.remove(message);
         } else if (message.state == StoredState.READY) {
             ready.remove(message.id);
+        }
+        UUID name = message.name();
+        if (name != null && !message.state.isDead()) {
+            names.remove(message, name);
         }
         long at = dueAt(message);
         if (at > 0) {
             due.remove(new Due(at, message.id));
         }
-    }
-
-    void write(WireWriter out, long queueUid, int level) {
-        var holders = new TreeSet<UUID>();
-        var consumers = new TreeSet<String>();
-        byId.values().forEach(message -> {
-            if (message.holder != null) {
-                holders.add(message.holder);
-            }
-            if (message.consumer != null) {
-                consumers.add(message.consumer);
-            }
-        });
-        out.putVarint(holders.size());
-        holders.forEach(out::putUuid);
-        List<UUID> numbered = List.copyOf(holders);
-        if (level >= CommandCodec.LEVEL_7) {
-            out.putVarint(consumers.size());
-            consumers.forEach(out::putString);
-        }
-        List<String> numberedConsumers = List.copyOf(consumers);
-        out.putVarint(byId.size());
-        TrackedMessage previous = new TrackedMessage(0, 0, 0, 0, 0);
-        for (TrackedMessage message : byId.values()) {
-            boolean inPlace = message.bodyQueue == queueUid;
-            boolean hasDiedAt = message.state.isDead() && message.until > 0;
-            out.putVarint(message.id - previous.id - 1);
-            out.putVarint(message.state.number()
-                    | (inPlace ? 0 : SECONDARY_BODY)
-                    | (message.entry == 0 ? 0 : DELIVERED)
-                    | (message.errorBody == 0 ? 0 : ERROR)
-                    | (message.purged ? PURGED : 0)
-                    | (message.redelivered ? REDELIVERED : 0)
-                    | (message.fenced ? FENCED : 0)
-                    | (message.expires > 0 ? EXPIRES : 0)
-                    | (message.group != 0 ? GROUPED : 0)
-                    | (message.timeToLive >= 0 ? OWN_TIME_TO_LIVE : 0)
-                    | (hasDiedAt ? DIED_AT : 0)
-                    | (message.consumer != null ? CONSUMER : 0));
-            if (!inPlace) {
-                out.putVarint(message.body);
-            }
-            out.putVarint(message.bytes);
-            out.putSigned(message.sentAtMillis - previous.sentAtMillis);
-            if (message.entry > 0) {
-                out.putVarint(message.entry);
-                out.putVarint(message.deliveries);
-                out.putVarint(Collections.binarySearch(numbered, Objects.requireNonNull(message.holder)));
-            }
-            if (message.errorBody > 0) {
-                out.putVarint(message.errorBody);
-                out.putVarint(message.errorBytes);
-            }
-            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED || hasDiedAt) {
-                out.putVarint(message.until);
-            }
-            if (message.expires > 0) {
-                out.putVarint(message.expires);
-            }
-            if (message.group != 0) {
-                out.putLong(message.group);
-            }
-            if (message.timeToLive >= 0) {
-                out.putVarint(message.timeToLive);
-            }
-            if (message.consumer != null) {
-                out.putVarint(Collections.binarySearch(numberedConsumers, message.consumer));
-            }
-            previous = message;
-        }
-    }
-
-    /**
-     * @param endId an exclusive upper bound on the ids
-     * @param bodies the queue's bodies
-     */
-    static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies, int level) {
-        SecondaryBodies secondary = bodies.secondary;
-        TrackedMessages messages = new TrackedMessages();
-        List<UUID> holders = readHolders(in);
-        var used = new TreeSet<UUID>();
-        boolean level7 = level >= CommandCodec.LEVEL_7;
-        List<String> consumers = level7 ? readConsumers(in) : List.of();
-        var usedConsumers = new TreeSet<String>();
-        int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
-        long previousId = 0;
-        long previousSentAt = 0;
-        for (int i = 0; i < count; i++) {
-            if (previousId >= endId - 1) {
-                throw in.malformed("more tracked messages than were sent");
-            }
-            long id = previousId + 1 + in.getVarint(0, endId - 2 - previousId, "distance of an id");
-            int flags = (int) in.getVarint(0, 2 * (level7 ? CONSUMER : OWN_TIME_TO_LIVE) - 1, "state of a message");
-            if ((flags & 7) >= STATE_COUNT) {
-                throw in.malformed("a message in state " + (flags & 7));
-            }
-            boolean inPlace = (flags & SECONDARY_BODY) == 0;
-            long body = inPlace ? bodies.number(id) : secondary.readBody(in);
-            long bytes = in.getVarint(0, Long.MAX_VALUE - messages.liveBytes, "bytes of a message");
-            previousSentAt += in.getSigned();
-            TrackedMessage message =
-                    new TrackedMessage(id, inPlace ? queueUid : secondary.uid(), body, bytes, previousSentAt);
-            if ((flags & DELIVERED) != 0) {
-                message.entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
-                message.deliveries = (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries");
-                message.holder = holders.get((int) in.getVarint(0, holders.size() - 1L, "holder"));
-                used.add(message.holder);
-            }
-            if ((flags & ERROR) != 0) {
-                message.errorBody = secondary.readBody(in);
-                message.errorBytes = in.getVarint(0, Integer.MAX_VALUE, "bytes of an error");
-            }
-            message.purged = (flags & PURGED) != 0;
-            message.redelivered = (flags & REDELIVERED) != 0;
-            message.fenced = (flags & FENCED) != 0;
-            message.state = StoredState.of(flags & 7);
-            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
-                message.until = in.getVarint(1, Long.MAX_VALUE, "end of a lease or delay");
-            }
-            if ((flags & DIED_AT) != 0) {
-                if (!message.state.isDead()) {
-                    throw in.malformed("a dead-letter time in state " + message.state);
-                }
-                message.until = in.getVarint(1, Long.MAX_VALUE, "dead-letter time");
-            }
-            if ((flags & EXPIRES) != 0) {
-                message.expires = in.getVarint(1, Long.MAX_VALUE, "expiry time");
-            }
-            if ((flags & GROUPED) != 0) {
-                message.group = in.getLong();
-                if (message.group == 0) {
-                    throw in.malformed("a group without a hash");
-                }
-            }
-            if ((flags & OWN_TIME_TO_LIVE) != 0) {
-                message.timeToLive = in.getVarint(0, Setting.TIME_TO_LIVE.max(), "time to live");
-            }
-            if ((flags & CONSUMER) != 0) {
-                if (consumers.isEmpty()) {
-                    throw in.malformed("a consumer without a name");
-                }
-                message.consumer = consumers.get((int) in.getVarint(0, consumers.size() - 1L, "consumer"));
-                usedConsumers.add(message.consumer);
-            }
-            messages.add(message);
-            previousId = id;
-        }
-        if (used.size() < holders.size()) {
-            throw in.malformed("a member without a lease");
-        }
-        if (usedConsumers.size() < consumers.size()) {
-            throw in.malformed("a consumer without a lease");
-        }
-        return messages;
-    }
-
-    private static List<UUID> readHolders(WireReader in) {
-        int count = in.getCount(0, Integer.MAX_VALUE, 16, "number of members with leases");
-        var holders = new ArrayList<UUID>(count);
-        for (int i = 0; i < count; i++) {
-            UUID holder = in.getUuid();
-            if (i > 0 && holder.compareTo(holders.get(i - 1)) <= 0) {
-                throw in.malformed("member " + holder + " out of order");
-            }
-            holders.add(holder);
-        }
-        return holders;
-    }
-
-    private static List<String> readConsumers(WireReader in) {
-        int count = in.getCount(0, Integer.MAX_VALUE, 2, "number of consumers");
-        var consumers = new ArrayList<String>(count);
-        for (int i = 0; i < count; i++) {
-            String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
-            if (!ConsumerName.isValid(name) || (i > 0 && name.compareTo(consumers.get(i - 1)) <= 0)) {
-                throw in.malformed("consumer name '" + name + "' not allowed here");
-            }
-            consumers.add(name);
-        }
-        return consumers;
     }
 }

@@ -14,7 +14,10 @@
  *     {@code TrackedMessage} in {@code TrackedMessages}. {@code Counters} holds the cumulative counts.
  * <li>{@code DeliveryRules}: leases, acks, nacks, and the expiry of leases and delays; {@code Group}: delivers the
  *     messages of a group one at a time.
- * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, or with an ack).
+ * <li>{@code PriorityIndex} and {@code NameIndex}: the messages with a priority or a name; {@code TokenBucket}: the rate
+ *     limit; {@code MoveDeadLetters}: dead-letter queues; {@code ConfigureRules}: settings and labels.
+ * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, a retry id in
+ *     {@code RecentSends}, or an ack); {@code AtomicSend}: checks and stores the messages of one command.
  * <li>{@code SettledDeliveries}: which acks may be retried after a lost response. {@code InterimLevels} reads its older
  *     formats.
  * <li>{@code ReturnableIds}: which taken messages may be returned to the queue; {@code RecentTakes}: their delivery

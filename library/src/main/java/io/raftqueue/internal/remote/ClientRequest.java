@@ -6,8 +6,10 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand.Lease;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.ConsumerName;
+import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
@@ -74,12 +76,12 @@ public sealed interface ClientRequest {
             if (version > VERSION_1) {
                 out.putVarint(firstPosition).putVarint(after);
             }
-            out.putBytes(CommandCodec.encode(version > VERSION_1 ? batch : withoutConsumerNames()));
+            out.putBytes(CommandCodec.encode(version > VERSION_1 ? batch : withoutOptionalParts()));
         }
 
-        private CommandBatch withoutConsumerNames() {
+        private CommandBatch withoutOptionalParts() {
             List<Command> commands =
-                    batch.commands().stream().map(Lease::unnamed).toList();
+                    batch.commands().stream().map(Command::withoutOptionalParts).toList();
             return new CommandBatch(
                     CommandCodec.level(commands), batch.node(), batch.epoch(), batch.serial(), commands);
         }
@@ -118,6 +120,40 @@ public sealed interface ClientRequest {
                 bits |= 1 << state.number();
             }
             out.putByte(4).putString(queue).putByte(bits).putVarint(from).putVarint(limit);
+        }
+    }
+
+    /** Lists the selected messages of a queue. */
+    record Select(String queue, Selection selection) implements ClientRequest {
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            if (selection instanceof Selection.Named named) {
+                out.putByte(9).putString(queue).putString(named.name());
+            } else if (selection instanceof Selection.InDeliveryOrder page) {
+                out.putByte(10)
+                        .putString(queue)
+                        .putVarint(page.priority())
+                        .putVarint(page.fromId())
+                        .putVarint(page.limit());
+            }
+        }
+
+        private static Select readNamed(WireReader in) {
+            return new Select(
+                    ClientRequest.queue(in),
+                    new Selection.Named(in.getString(MessageName.MAX_BYTES, "name of a message")));
+        }
+
+        private static Select readInDeliveryOrder(WireReader in) {
+            return new Select(
+                    ClientRequest.queue(in),
+                    new Selection.InDeliveryOrder(
+                            in.getSmallNumber("priority"), in.getNumber("first id"), in.getSmallNumber("limit")));
         }
     }
 
@@ -222,8 +258,10 @@ public sealed interface ClientRequest {
         @Override
         public void write(WireWriter out, int version) {
             out.putByte(8).putVarint(session).putVarint(request).putString(lease.queue());
-            lease.writeNumbers(out::putVarint);
-            out.putString(lease.consumer() == null ? "" : lease.consumer()).putVarint(millis);
+            lease.withoutOptionalParts().writeNumbers(out::putVarint);
+            out.putString(lease.consumer() == null ? "" : lease.consumer())
+                    .putFlag(lease.multiRun())
+                    .putVarint(millis);
         }
 
         private static AwaitLease read(WireReader in) {
@@ -236,7 +274,9 @@ public sealed interface ClientRequest {
                             in.getNumber("bytes to lease"),
                             in.getNumber("lease"),
                             in.getNumber("secret"),
-                            consumer(in)),
+                            consumer(in),
+                            in.getFlag(),
+                            0),
                     in.getNumber("time to wait"));
         }
 
@@ -296,6 +336,8 @@ public sealed interface ClientRequest {
             case 6 -> Await.read(in, version);
             case 7 -> Fence.read(in);
             case 8 -> AwaitLease.read(in);
+            case 9 -> Select.readNamed(in);
+            case 10 -> Select.readInDeliveryOrder(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

@@ -5,7 +5,6 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -117,9 +116,7 @@ public final class CommandChecks {
 
     /** Returns the role that a client needs for the command's queue. */
     public static ClientRole role(Command command) {
-        if (command instanceof DeliveryCommand.PassTime
-                || command instanceof DeliveryCommand.Rewrite
-                || command instanceof ClientCommand) {
+        if (command.isInternal()) {
             throw new IllegalArgumentException("only members may submit this command");
         } else if (command instanceof Command.Take
                 || command instanceof Command.PutBack
@@ -129,7 +126,7 @@ public final class CommandChecks {
         }
         return command instanceof Command.Send
                         || command instanceof Command.SendAll
-                        || command instanceof SendingCommand.SendEach
+                        || command instanceof SendingCommand
                 ? ClientRole.SEND
                 : ClientRole.ADMIN;
     }

@@ -55,6 +55,31 @@ public record ProtocolResponse(
     private static final Result NONE = new Result.Done();
 
     public byte[] encode(int version) {
+        return (version == ClientRequest.VERSION_1 ? withoutNewerRefusals() : this).write(version);
+    }
+
+    /** Clients of version 1 cannot decode the one refusal of level 7 that their commands can get. */
+    private ProtocolResponse withoutNewerRefusals() {
+        List<@Nullable Result> known = new ArrayList<>(results);
+        Map<Integer, ClientFailure> all = new HashMap<>(failures);
+        for (int i = 0; i < known.size(); i++) {
+            if (known.get(i) instanceof Result.Refused refused && refused.reason() == Result.Refusal.TOO_LARGE) {
+                known.set(i, null);
+                all.put(
+                        i,
+                        new ClientFailure(
+                                ClientFailure.Kind.TOO_LARGE,
+                                "nothing was sent: a message is larger than its queue accepts (its setting"
+                                        + " maxMessageBytes); send a reference, or raise the limit"));
+            }
+        }
+        return all.size() == failures.size()
+                ? this
+                : new ProtocolResponse(
+                        level, secret, server, waitedMillis, statusLine, queues, known, all, bodies, messages);
+    }
+
+    private byte[] write(int version) {
         long size = 256 + 64L * queues.size() + 8L * results.size();
         for (Body body : bodies) {
             size += 24 + body.bytes().length;

@@ -131,9 +131,11 @@ final class Applier {
     /** A client may retry its take on this member, or return the messages here, wherever it took them. */
     private void recordClientTakes(CommandBatch batch, List<Result> results) {
         for (int i = 0; i < results.size(); i++) {
-            if (batch.commands().get(i) instanceof ClientCommand && results.get(i) instanceof Result.Taken taken) {
-                core.snapshots.unread.retain(List.of(taken), core.now());
-                core.takes.onTaken(taken);
+            if (batch.commands().get(i) instanceof ClientCommand) {
+                for (Result.Taken taken : results.get(i).takes()) {
+                    core.snapshots.unread.retain(List.of(taken), core.now());
+                    core.takes.onTaken(taken);
+                }
             }
         }
     }

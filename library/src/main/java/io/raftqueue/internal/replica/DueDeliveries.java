@@ -6,13 +6,11 @@ import io.raftqueue.internal.queue.DeliveryCommand.Rewrite;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueState.PinningBodies;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
-import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Expires leases and delays on time. They expire with the first log entry after their deadline; if there is no such
@@ -32,7 +30,6 @@ final class DueDeliveries {
     private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long REWRITE_NANOS = TimeUnit.SECONDS.toNanos(3);
-    private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** How many bytes of settled messages, over all queues, older messages may pin on disk. At most one segment. */
     private static final long MAX_GARBAGE_BYTES = 16 << 20;
@@ -44,8 +41,9 @@ final class DueDeliveries {
     private static final long MAX_REWRITE_BYTES = 1 << 20;
 
     private final ReplicaCore core;
-    private CompletableFuture<Result> expiring = CompletableFuture.completedFuture(new Result.Done());
-    private CompletableFuture<Result> rewriting = expiring;
+    private final OwnCommand expiring;
+    private final OwnCommand rewriting;
+    private final DeadLetterMover deadLetters;
     private long expiredAt;
     private long rewroteAt;
     private long movedTo = -1;
@@ -53,6 +51,9 @@ final class DueDeliveries {
 
     DueDeliveries(ReplicaCore core) {
         this.core = core;
+        this.expiring = new OwnCommand(core);
+        this.rewriting = new OwnCommand(core);
+        this.deadLetters = new DeadLetterMover(core);
     }
 
     /** Called when a leader's first entry has advanced the clock by the time that passed without a leader. */
@@ -71,36 +72,29 @@ final class DueDeliveries {
             return;
         }
         // One entry expires a limited number of messages; the next entry follows immediately.
-        boolean more = core.state().findDueQueue(core.state().time()) != null;
+        // A rate limit cannot wait for the interval either, or its queue would stay below the rate.
+        boolean more = core.state().findDueQueue(core.state().time()) != null
+                || core.state().awaitsRefill(core.wallClock.millis());
         if (expiring.isDone() && (more || now - expiredAt >= EXPIRY_INTERVAL_NANOS)) {
             expiredAt = now;
             String queue = core.state().findDueQueue(core.wallClock.millis());
             if (queue != null) {
-                expiring = new CompletableFuture<>();
-                submit(new PassTime(queue), expiring, now);
+                expiring.submit(new PassTime(queue), now);
             }
         }
+        deadLetters.tick(now);
         if (rewriting.isDone() && now - rewroteAt >= REWRITE_NANOS) {
             rewroteAt = now;
             long limit = core.disk.stats().belowWatermark() ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
             PinningBodies old = core.state()
                     .findPinningBodies(Math.min(limit, core.log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
             if (old != null && !old.bodies().isEmpty()) {
-                CompletableFuture<Result> done = new CompletableFuture<>();
-                rewriting = done;
-                core.env.background().execute(() -> {
-                    try {
-                        rewrite(old, done);
-                    } catch (RuntimeException | Error e) { // for example, out of memory: a later tick retries
-                        done.completeExceptionally(e);
-                        throw e;
-                    }
-                });
+                rewriting.prepareAndSubmit(() -> read(old));
             }
         }
     }
 
-    private void rewrite(PinningBodies old, CompletableFuture<Result> done) {
+    private @Nullable Command read(PinningBodies old) {
         List<Rewritten> rewritten = new ArrayList<>();
         long bytes = 0;
         for (StoredMessage message : old.bodies()) {
@@ -114,20 +108,6 @@ final class DueDeliveries {
                 break;
             }
         }
-        core.env.raftThread().accept(() -> {
-            if (rewritten.isEmpty()) {
-                done.complete(new Result.Done());
-            } else {
-                submit(new Rewrite(old.queue(), old.queueUid(), rewritten), done, core.now());
-            }
-        });
-    }
-
-    /** Submits the command like any other. If it fails, a later tick retries. */
-    private void submit(Command command, CompletableFuture<Result> done, long now) {
-        Submission call = new Submission(command, done, late -> {}, now + DEADLINE_NANOS, now);
-        if (core.calls.admit(call)) {
-            core.session.add(call);
-        }
+        return rewritten.isEmpty() ? null : new Rewrite(old.queue(), old.queueUid(), rewritten);
     }
 }

@@ -6,6 +6,7 @@ import io.raftqueue.internal.queue.DeliveryCommand.Lease;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import java.util.List;
@@ -75,8 +76,8 @@ public interface QueueBackend extends AutoCloseable {
         return CommandCodec.LEVEL;
     }
 
-    /** Whether a lease may carry a consumer name without being rejected during a rolling upgrade. Never blocks. */
-    default boolean acceptsConsumerNames() {
+    /** Whether a take or lease may have the parts that {@link Command#withoutOptionalParts} removes. Never blocks. */
+    default boolean acceptsOptionalParts() {
         return formatLevel() >= CommandCodec.LEVEL_7;
     }
 
@@ -104,6 +105,9 @@ public interface QueueBackend extends AutoCloseable {
 
     /** Up to {@code limit} messages in these states, with ids from {@code fromId} on, in order, as applied here. */
     CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit);
+
+    /** The selected messages, as applied here. */
+    CompletableFuture<Messages> select(String queue, Selection selection);
 
     /**
      * Messages of a queue, in order.

@@ -8,9 +8,9 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend.Messages;
@@ -139,9 +139,15 @@ public final class ReplicaFacade {
     }
 
     public Messages messages(String queue, Set<StoredState> states, long fromId, int limit) {
-        QueueState state = core.state();
-        ReplicatedQueueStats stats = state.stats(queue);
-        List<StoredMessage> messages = state.messages(queue, states, fromId, limit);
+        return describe(queue, core.state().messages(queue, states, fromId, limit));
+    }
+
+    public Messages select(String queue, Selection selection) {
+        return describe(queue, core.state().select(queue, selection));
+    }
+
+    private Messages describe(String queue, List<StoredMessage> messages) {
+        ReplicatedQueueStats stats = core.state().stats(queue);
         Map<UUID, String> members = new HashMap<>();
         for (StoredMessage message : messages) {
             if (message.holder() != null) {

@@ -21,7 +21,7 @@ final class UnreadTakes {
      */
     void retain(List<? extends Result> results, long now) {
         for (Result result : results) {
-            if (result instanceof Result.Taken taken && taken.count() > 0) {
+            for (Result.Taken taken : result.takes()) {
                 retain(ClientSession.messages(taken), now);
             }
         }

@@ -4,7 +4,6 @@ import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -101,13 +100,8 @@ public record QueueSetting(
                 name,
                 setting,
                 Kind.TIME,
-                settings -> millis(value.apply(settings)),
+                settings -> SettingValues.millis(value.apply(settings)),
                 (settings, millis) -> change.apply(settings, Duration.ofMillis(millis)));
-    }
-
-    /** Converts to milliseconds, rounding up because a time to live of 0 ms would mean no expiry. */
-    public static long millis(Duration time) {
-        return time.plusNanos(999_999).toMillis();
     }
 
     private static QueueSetting flag(
@@ -151,19 +145,5 @@ public record QueueSetting(
         };
         var unused = all.apply(QueueSettings.DEFAULTS);
         return all;
-    }
-
-    public static QueueSettings settings(ToLongFunction<Setting> values) {
-        QueueSettings settings = QueueSettings.DEFAULTS;
-        for (QueueSetting each : ALL) {
-            settings = each.change.apply(settings, values.applyAsLong(each.setting));
-        }
-        return settings;
-    }
-
-    public static Map<Setting, Long> values(QueueSettings settings) {
-        Map<Setting, Long> values = new EnumMap<>(Setting.class);
-        ALL.forEach(each -> values.put(each.setting, each.value.applyAsLong(settings)));
-        return values;
     }
 }

@@ -57,6 +57,11 @@ public interface NodeInternals {
         return ids.stream().filter(queue.deadLetters()::delete).count();
     }
 
+    /** Returns the node's queues for adapters of other protocols, or null if it does not offer them. */
+    default @Nullable RawQueues rawQueues() {
+        return null;
+    }
+
     /** Returns the service for Java clients, or null if the node has none. */
     default @Nullable ClientService clientService() {
         return null;

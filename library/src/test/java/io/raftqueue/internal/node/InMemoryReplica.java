@@ -22,6 +22,8 @@ import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
+import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.runtime.Replica;
 import java.time.Duration;
@@ -42,6 +44,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -295,14 +298,20 @@ public class InMemoryReplica implements Replica {
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         maxLookupLimit.accumulateAndGet(limit, Math::max);
+        return list(queue, () -> state.messages(queue, states, fromId, limit));
+    }
+
+    @Override
+    public CompletableFuture<Messages> select(String queue, Selection selection) {
+        return list(queue, () -> state.select(queue, selection));
+    }
+
+    private CompletableFuture<Messages> list(String queue, Supplier<List<StoredMessage>> lookup) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     ReplicatedQueueStats now = state.stats(queue);
                     return new Messages(
-                            now == null ? 0 : now.uid(),
-                            state.messages(queue, states, fromId, limit),
-                            state.time(),
-                            Map.of(incarnation, id()));
+                            now == null ? 0 : now.uid(), lookup.get(), state.time(), Map.of(incarnation, id()));
                 },
                 engine);
     }

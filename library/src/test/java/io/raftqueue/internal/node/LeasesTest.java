@@ -503,9 +503,11 @@ class LeasesTest {
     @Test
     void severalThreadsAddToAnAck() {
         mode.assumeMember("members and clients share this class");
-        var sends = new SendsWithAck(fixture.node);
-        IntStream.range(0, 100_000).parallel().forEach(i -> sends.send(queue, "a"));
-        assertThat(sends.all()).hasSize(100_000);
+        assertThat(CollectedSends.collect(
+                        fixture.node,
+                        true,
+                        sends -> IntStream.range(0, 100_000).parallel().forEach(i -> sends.send(queue, "a"))))
+                .hasSize(100_000);
     }
 
     @Test

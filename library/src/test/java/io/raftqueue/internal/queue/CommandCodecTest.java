@@ -42,7 +42,7 @@ class CommandCodecTest {
             all.add(new SendingCommand.OutgoingMessage(rich("r" + i), i % 2 == 0 ? -1 : i, 1_000));
             keyed.add(all.get(i));
         }
-        CommandBatch bytes = batch(new Command.Take("q", 1), plain.toCommand("q"), keyed.toCommand("r"));
+        CommandBatch bytes = batch(new Command.Take("q", 1), plain.toCommand("q", null), keyed.toCommand("r", null));
         CommandBatch objects = batch(
                 new Command.Take("q", 1),
                 new Command.SendAll(

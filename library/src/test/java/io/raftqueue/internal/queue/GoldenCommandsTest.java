@@ -71,7 +71,7 @@ class GoldenCommandsTest {
                         5,
                         new Command.Configure("orders", 1_000L, null),
                         new Command.Configure("orders", Map.of(Setting.LEASE, 60_000L, Setting.PAUSED, 1L)),
-                        new Command.Configure("orders", null, null)));
+                        new Command.Configure("orders", Map.of())));
 
         List<Delivery> deliveries = List.of(new Delivery(300, 77), new Delivery(7, 78));
         batches.put("lease", batch(5, new DeliveryCommand.Lease("orders", 300, 1_024, 60_000, 5)));

@@ -32,7 +32,7 @@ class IdempotencyKeyCapacityTest {
     @Tag("campaign")
     void overAMillionKeysAreRetainedWithoutEarlyEviction() {
         queues.upgradeTo(CommandCodec.LEVEL);
-        QueueData queue = queues.create("orders");
+        QueueData queue = queues.create("orders", 0);
         IdempotencyKeys keys = new IdempotencyKeys(queues);
         boolean hasCapacity = true;
         long maxAllocated = 0;

@@ -136,7 +136,9 @@ class StateModelTest {
                     defaults.fingerprintsTraceHeaders(),
                     defaults.recordsFailures(),
                     defaults.findsQuotedKeys(),
-                    new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken));
+                    defaults.restoresScheduling(),
+                    false,
+                    new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3));
         }
     }
 
@@ -387,8 +389,11 @@ class StateModelTest {
                             queue.deadLettered,
                             queue.expired,
                             head != null && head.tracked,
-                            queue.failed),
-                    ReplicatedQueueStats.Settings.of(queue::setting));
+                            queue.failed,
+                            0,
+                            0),
+                    ReplicatedQueueStats.Settings.of(queue::setting),
+                    QueueMetadata.NONE);
         }
 
         @Override

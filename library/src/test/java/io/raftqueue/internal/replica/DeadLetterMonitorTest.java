@@ -8,6 +8,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.runtime.Replica;
@@ -79,8 +80,9 @@ class DeadLetterMonitorTest {
                 0,
                 0,
                 0,
-                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0),
-                ReplicatedQueueStats.Settings.INITIAL);
+                new ReplicatedQueueStats.Deliveries(0, 0, dead, 0, 0, 0, total, 0, false, 0, 0, 0),
+                ReplicatedQueueStats.Settings.INITIAL,
+                QueueMetadata.NONE);
     }
 
     @Test

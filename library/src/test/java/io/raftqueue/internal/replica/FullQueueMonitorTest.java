@@ -7,6 +7,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
@@ -75,7 +76,8 @@ class FullQueueMonitorTest {
                 0,
                 rejected,
                 ReplicatedQueueStats.Deliveries.NONE,
-                new ReplicatedQueueStats.Settings(settings));
+                new ReplicatedQueueStats.Settings(settings, null),
+                QueueMetadata.NONE);
     }
 
     @Test

@@ -9,6 +9,8 @@ import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
+import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.status.PublishedStatus;
@@ -21,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * Exposes the members of a {@link SimulatedNodes} cluster as {@link Replica}s, for multithreaded tests of the layer
@@ -157,14 +160,20 @@ public final class NodeReplicas implements AutoCloseable {
 
         @Override
         public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
+            return list(queue, state -> state.messages(queue, states, fromId, limit));
+        }
+
+        @Override
+        public CompletableFuture<Messages> select(String queue, Selection selection) {
+            return list(queue, state -> state.select(queue, selection));
+        }
+
+        private CompletableFuture<Messages> list(String queue, Function<QueueState, List<StoredMessage>> lookup) {
             return call(caller -> {
                 ReplicatedQueueStats stats = queueStats(queue);
                 QueueState state = member.core.state();
-                caller.complete(new Messages(
-                        stats == null ? 0 : stats.uid(),
-                        state.messages(queue, states, fromId, limit),
-                        state.time(),
-                        Map.of()));
+                caller.complete(
+                        new Messages(stats == null ? 0 : stats.uid(), lookup.apply(state), state.time(), Map.of()));
             });
         }
 

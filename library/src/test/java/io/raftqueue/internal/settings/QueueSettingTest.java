@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.QueueSettings;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Setting;
 import java.lang.reflect.RecordComponent;
 import java.util.Map;
@@ -24,7 +25,8 @@ class QueueSettingTest {
 
     @Test
     void theApiAndTheStateHaveTheSameDefaults() {
-        assertThat(QueueSetting.settings(Setting::initial)).isEqualTo(QueueSettings.DEFAULTS);
+        assertThat(SettingValues.toPublic(ReplicatedQueueStats.Settings.INITIAL))
+                .isEqualTo(QueueSettings.DEFAULTS);
         for (QueueSetting each : QueueSetting.ALL) {
             assertThat(each.value().applyAsLong(QueueSettings.DEFAULTS))
                     .as(each.name())
@@ -78,6 +80,6 @@ class QueueSettingTest {
     }
 
     /** Settings in which no value is the default. */
-    private static final QueueSettings NON_DEFAULTS =
-            QueueSetting.settings(setting -> setting.initial() == 0 ? 1 : setting.initial() + 1);
+    private static final QueueSettings NON_DEFAULTS = SettingValues.toPublic(
+            ReplicatedQueueStats.Settings.of(setting -> setting.initial() == 0 ? 1 : setting.initial() + 1));
 }

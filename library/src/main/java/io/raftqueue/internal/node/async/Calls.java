@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.async;
 
 import io.raftqueue.ClosedException;
+import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
@@ -130,5 +131,14 @@ public final class Calls {
             return 0;
         }
         return wait.compareTo(Duration.ofDays(3650)) > 0 ? Long.MAX_VALUE : wait.toNanos();
+    }
+
+    /** Reports a rejection before submission through the future as well. Invalid arguments are still thrown. */
+    public static <R> CompletableFuture<R> orFailed(Supplier<CompletableFuture<R>> call) {
+        try {
+            return call.get();
+        } catch (RaftQueueException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 }

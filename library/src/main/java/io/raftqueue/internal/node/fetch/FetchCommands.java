@@ -35,8 +35,9 @@ final class FetchCommands {
         this.mode = mode;
         this.consumers = consumers;
 
-        this.boundedLevel =
-                mode.named(null).command(queue, 1, 1, consumers.backend).level();
+        this.boundedLevel = mode.command(queue, 1, 1, consumers.backend)
+                .withoutOptionalParts()
+                .level();
     }
 
     /**
@@ -94,15 +95,16 @@ final class FetchCommands {
      * @param submittedAt when the command was submitted
      */
     void read(Result result, long submittedAt, Consumer<List<FetchedMessage>> callback) {
-        FetchedMessage.Run run = FetchedMessage.Run.of(result, submittedAt);
-        if (run == null) {
+        List<FetchedMessage.Run> runs = FetchedMessage.Run.of(result, submittedAt);
+        if (runs.isEmpty()) {
             callback.accept(List.of()); // the queue is empty or was deleted
             return;
         }
-        List<FetchedMessage> cached =
-                run.count() <= MAX_INLINE_READS ? FetchedMessage.read(queue, run, consumers.backend, false) : List.of();
+        List<FetchedMessage> cached = FetchedMessage.Run.count(runs) <= MAX_INLINE_READS
+                ? FetchedMessage.read(queue, runs, consumers.backend, false)
+                : List.of();
         if (cached.isEmpty()) {
-            consumers.readers.execute(() -> callback.accept(FetchedMessage.read(queue, run, consumers.backend, true)));
+            consumers.readers.execute(() -> callback.accept(FetchedMessage.read(queue, runs, consumers.backend, true)));
         } else {
             callback.accept(cached);
         }

@@ -13,23 +13,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * How messages are fetched: taken (removed immediately) or leased.
  *
- * @param leaseMillis the lease duration, or 0 for the queue's setting
+ * @param leaseMillis the lease duration, 0 for the queue's setting, or {@link DeliveryCommand.Lease#INSTANT}
  * @param consumer the name that is recorded with each lease, or null
+ * @param recordsTime whether leases record and report the first delivery of their messages
  */
 public record FetchMode(
-        boolean leases, long leaseMillis, @Nullable String consumer) {
-    public static final FetchMode TAKE = new FetchMode(false, 0, null);
-    public static final FetchMode LEASE = new FetchMode(true, 0, null);
+        boolean leases, long leaseMillis, @Nullable String consumer, boolean recordsTime) {
+    public static final FetchMode TAKE = new FetchMode(false, 0, null, false);
+    public static final FetchMode LEASE = new FetchMode(true, 0, null, false);
+    public static final FetchMode INSTANT = new FetchMode(true, DeliveryCommand.Lease.INSTANT, null, false);
 
     /** Returns a lease mode whose duration overrides the queue's setting. */
     public static FetchMode lease(Duration time) {
         TimeText.checked("lease", time, Duration.ofMillis(Setting.LEASE.min()), Duration.ofMillis(Setting.LEASE.max()));
-        return new FetchMode(true, time.toMillis(), null);
+        return new FetchMode(true, time.toMillis(), null, false);
     }
 
     /** Returns a copy with the given consumer name. */
     public FetchMode named(@Nullable String name) {
-        return new FetchMode(leases, leaseMillis, name);
+        return new FetchMode(leases, leaseMillis, name, recordsTime);
+    }
+
+    /** Returns a copy that {@linkplain #recordsTime records the time} of first deliveries. */
+    public FetchMode timestamped() {
+        return new FetchMode(leases, leaseMillis, consumer, true);
     }
 
     /** Returns the number of messages available in this mode. */
@@ -41,13 +48,18 @@ public record FetchMode(
      * @param maxBytes 0 for no limit, the only value that members of the first release support
      */
     Command command(String queue, int max, long maxBytes, QueueBackend backend) {
-        return leases ? leaseCommand(queue, max, maxBytes, backend) : new Command.Take(queue, max, maxBytes);
+        return leases
+                ? leaseCommand(queue, max, maxBytes, backend)
+                : new Command.Take(queue, max, maxBytes, max > 1 && backend.acceptsOptionalParts());
     }
 
     DeliveryCommand.Lease leaseCommand(String queue, int max, long maxBytes, QueueBackend backend) {
-        String name = backend.acceptsConsumerNames() ? consumer : null;
-        return new DeliveryCommand.Lease(
-                queue, max, maxBytes, leaseMillis, backend.secret() == 0 ? newSecret() : 0, name);
+        long secret = backend.secret() == 0 ? newSecret() : 0;
+        if (!backend.acceptsOptionalParts()) {
+            return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret);
+        }
+        long epochMillis = recordsTime ? System.currentTimeMillis() : 0;
+        return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret, consumer, max > 1, epochMillis);
     }
 
     /** Generates a receipt secret to propose with a lease, for a cluster that has none yet. */

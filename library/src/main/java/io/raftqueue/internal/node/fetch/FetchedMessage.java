@@ -33,21 +33,33 @@ public record FetchedMessage(
      * @param entry identifies the delivery; see {@link io.raftqueue.internal.queue.DeliveryCommand.Delivery}
      * @param nanos the full lease duration
      * @param endsNanos the {@link System#nanoTime()} until which the lease is guaranteed to last
+     * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}
      */
-    public record Lease(int deliveryCount, long entry, long nanos, long endsNanos) {}
+    public record Lease(int deliveryCount, long entry, long nanos, long endsNanos, long firstDeliveredAtMillis) {}
 
     /**
-     * The messages that one command took or leased.
+     * Messages with consecutive ids that a command took or leased.
      *
      * @param locations their ids and body locations
      */
     record Run(Result.Taken locations, @Nullable Lease lease) {
         /**
-         * Returns null if the command fetched nothing.
+         * Returns the runs of a result, or none if the command fetched nothing.
          *
          * @param submittedAt when the command was submitted
          */
-        static @Nullable Run of(@Nullable Result result, long submittedAt) {
+        static List<Run> of(Result result, long submittedAt) {
+            List<Run> runs = new ArrayList<>(1);
+            for (Result part : result.parts()) {
+                Run run = ofPart(part, submittedAt);
+                if (run != null) {
+                    runs.add(run);
+                }
+            }
+            return runs;
+        }
+
+        private static @Nullable Run ofPart(Result result, long submittedAt) {
             if (result instanceof Result.Taken taken && taken.count() > 0) {
                 return new Run(taken, null);
             }
@@ -60,13 +72,22 @@ public record FetchedMessage(
                                 leased.count(),
                                 leased.bodyQueue(),
                                 leased.firstBody()),
-                        new Lease(leased.deliveryCount(), leased.entry(), nanos, submittedAt + nanos));
+                        new Lease(
+                                leased.deliveryCount(),
+                                leased.entry(),
+                                nanos,
+                                submittedAt + nanos,
+                                leased.firstDeliveredAtMillis()));
             }
             return null;
         }
 
-        int count() {
-            return locations.count();
+        static int count(List<Run> runs) {
+            int count = 0;
+            for (Run run : runs) {
+                count += run.locations.count();
+            }
+            return count;
         }
     }
 
@@ -75,9 +96,20 @@ public record FetchedMessage(
      *
      * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
      */
-    static List<FetchedMessage> read(String queue, Run run, QueueBackend backend, boolean blocking) {
+    static List<FetchedMessage> read(String queue, List<Run> runs, QueueBackend backend, boolean blocking) {
+        var messages = new ArrayList<FetchedMessage>(Run.count(runs));
+        for (Run run : runs) {
+            if (!read(queue, run, backend, blocking, messages)) {
+                return List.of();
+            }
+        }
+        runs.forEach(run -> backend.releaseBodies(run.locations()));
+        return messages;
+    }
+
+    private static boolean read(
+            String queue, Run run, QueueBackend backend, boolean blocking, List<FetchedMessage> messages) {
         Result.Taken taken = run.locations();
-        var messages = new ArrayList<FetchedMessage>(taken.count());
         for (int i = 0; i < taken.count(); i++) {
             long at = taken.firstBody() + i;
             MessageBody body = null;
@@ -88,13 +120,12 @@ public record FetchedMessage(
                 unreadable = e;
             }
             if (body == null && !blocking) {
-                return List.of();
+                return false;
             }
             messages.add(
                     new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, body, unreadable, run.lease()));
         }
-        backend.releaseBodies(taken);
-        return messages;
+        return true;
     }
 
     /** Returns the approximate memory use in bytes. */
@@ -112,6 +143,11 @@ public record FetchedMessage(
 
     /** Returns the message in the form that codecs decode. */
     public EncodedMessage encoded() {
+        return encoded(id, readBody());
+    }
+
+    /** Returns the body, or throws if it could not be read. */
+    public MessageBody readBody() {
         if (body == null) {
             throw new OutcomeUnknownException(
                     "message " + id + " was " + (lease == null ? "removed from" : "leased from") + " queue " + queue
@@ -119,7 +155,7 @@ public record FetchedMessage(
                             + Objects.requireNonNull(unreadable).getMessage(),
                     unreadable);
         }
-        return encoded(id, body);
+        return body;
     }
 
     public static EncodedMessage encoded(long id, MessageBody body) {

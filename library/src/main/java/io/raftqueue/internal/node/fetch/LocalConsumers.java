@@ -90,6 +90,7 @@ public final class LocalConsumers {
         String key = queue
                 + SEPARATOR
                 + (mode.leases() ? mode.leaseMillis() : "")
+                + (mode.recordsTime() ? "t" : "")
                 + (mode.consumer() == null ? "" : SEPARATOR + mode.consumer());
         WaitingCallers callers = waitQueues.get(key);
         while (callers == null || !action.test(callers)) {

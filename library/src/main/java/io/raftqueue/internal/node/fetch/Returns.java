@@ -13,6 +13,7 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -148,6 +149,7 @@ final class Returns {
                 queue,
                 queueUid,
                 readable.stream()
+                        .sorted(Comparator.comparingLong(FetchedMessage::id))
                         .map(message -> new Command.Returned(message.id(), body(message)))
                         .toList());
         if (backend.formatLevel() >= putBack.level()) {

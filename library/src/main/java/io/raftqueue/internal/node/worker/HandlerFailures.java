@@ -1,12 +1,17 @@
 package io.raftqueue.internal.node.worker;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.Backoff;
 import io.raftqueue.HandlerFailure;
 import io.raftqueue.QueueSettings;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports the failures of a worker's handlers to the log, with rate-limited stack traces, and to the application's
- * callback.
+ * callback, and applies the worker's own backoff.
  */
 final class HandlerFailures {
     private static final Logger LOG = LoggerFactory.getLogger(HandlerFailures.class);
@@ -24,6 +29,8 @@ final class HandlerFailures {
 
     private final WorkSource<?> queue;
     private final @Nullable Consumer<HandlerFailure> listener;
+    private final @Nullable Backoff backoff;
+    private final LimitedWarnings brokenBackoffs = new LimitedWarnings(1, LOG::warn);
 
     @GuardedBy("this")
     private int traces;
@@ -34,15 +41,37 @@ final class HandlerFailures {
     @GuardedBy("this")
     private long suppressed;
 
-    HandlerFailures(WorkSource<?> queue, @Nullable Consumer<HandlerFailure> listener) {
+    HandlerFailures(WorkSource<?> queue, WorkerOptions options) {
         this.queue = queue;
-        this.listener = listener;
+        this.listener = options.onFailure();
+        this.backoff = options.backoff();
+    }
+
+    /** Returns the delay that the worker's own backoff chooses, or null for the queue's. Never throws. */
+    @Nullable
+    Duration backoff(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
+        LeasedDelivery<?> first =
+                handled.stream().filter(each -> !each.isSettled()).findFirst().orElse(null);
+        if (backoff == null || first == null) {
+            return null;
+        }
+        try {
+            Duration delay = Objects.requireNonNull(backoff.delay(first.deliveryCount(), cause), "it returned null");
+            return TimeText.checked("its delay", delay, Duration.ZERO, TimeLimits.MAX_DELAY);
+        } catch (Throwable e) {
+            brokenBackoffs.add(
+                    "the backoff for " + first + " failed, so that of the queue applies: "
+                            + Causes.textOf(e, e::toString),
+                    System.nanoTime());
+            return null;
+        }
     }
 
     /**
      * @param handled the handler's messages; those that it settled are not reported, unless it settled all of them
+     * @param delay see {@link #backoff}
      */
-    void report(List<? extends LeasedDelivery<?>> handled, Throwable cause) {
+    void report(List<? extends LeasedDelivery<?>> handled, Throwable cause, @Nullable Duration delay) {
         QueueSettings settings = queue.settings();
         List<? extends LeasedDelivery<?>> unsettled =
                 handled.stream().filter(each -> !each.isSettled()).toList();
@@ -54,7 +83,7 @@ final class HandlerFailures {
                 guarded(
                         delivery,
                         () -> log(
-                                delivery + others + " failed: " + describeOutcome(delivery, settings, dead),
+                                delivery + others + " failed: " + describeOutcome(delivery, settings, dead, delay),
                                 dead,
                                 cause));
             }
@@ -99,16 +128,15 @@ final class HandlerFailures {
         }
     }
 
-    private static String describeOutcome(LeasedDelivery<?> delivery, QueueSettings settings, boolean dead) {
+    private static String describeOutcome(
+            LeasedDelivery<?> delivery, QueueSettings settings, boolean dead, @Nullable Duration ownDelay) {
         if (delivery.isSettled()) {
             return "its handler had settled it";
         }
+        Duration delay = ownDelay != null ? ownDelay : delay(settings, delivery.deliveryCount());
         return dead
                 ? "it reached the delivery limit of " + settings.maxDeliveries() + ", and the message was dead-lettered"
-                : "the message is delivered again "
-                        + (settings.retryDelay().isZero()
-                                ? "at once"
-                                : "after " + TimeText.of(delay(settings, delivery.deliveryCount())));
+                : "the message is delivered again " + (delay.isZero() ? "at once" : "after " + TimeText.of(delay));
     }
 
     /** Returns the backoff before jitter, which may shorten it by up to 25%. */

@@ -17,6 +17,7 @@ import io.raftqueue.internal.node.worker.Settlements.Command;
 import io.raftqueue.internal.node.worker.WorkerMachine.Outcome;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -84,7 +85,7 @@ final class HandlingWorker<T> implements Worker {
         this.work = work;
         this.workers = workers;
         this.threadPrefix = "raftqueue-" + workers.nodeId + "-" + queue.name() + "-handler-";
-        this.failures = new HandlerFailures(queue, options.onFailure());
+        this.failures = new HandlerFailures(queue, options);
         this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos());
     }
 
@@ -205,7 +206,8 @@ final class HandlingWorker<T> implements Worker {
             messages.add((LeasedDelivery<T>) delivery);
         }
         int maxDeliveries = queue.maxDeliveries();
-        long maxBytes = workers.prefetchBytesPerWorker();
+        // A prefetched message would use up a limit that all workers share, and start later than the limit allowed it.
+        long maxBytes = queue.limitsDeliveries() ? 0 : workers.prefetchBytesPerWorker();
         report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, now));
     }
 
@@ -389,11 +391,12 @@ final class HandlingWorker<T> implements Worker {
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
+            Duration delay = failures.backoff(run.messages, e);
             if (!isAbandoned(run)) { // otherwise close() has already logged it
-                failures.report(run.messages, e);
+                failures.report(run.messages, e, delay);
             }
             String prefix = context.timedOut ? "the handler exceeded maxRun: " : "";
-            return Settlement.nack(prefix + Causes.textOf(e, e::toString));
+            return new Settlement(Settlement.Kind.NACK, delay, prefix + Causes.textOf(e, e::toString));
         }
     }
 

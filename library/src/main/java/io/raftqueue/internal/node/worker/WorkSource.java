@@ -24,6 +24,9 @@ public interface WorkSource<T> {
     /** The delivery limit of the queue, from local state, or -1 if it is not known yet. */
     int maxDeliveries();
 
+    /** Whether the queue has a rate limit or a limit on leases, from local state. */
+    boolean limitsDeliveries();
+
     /** Whether a lease would return messages now, according to local state. */
     boolean hasReadyMessages();
 

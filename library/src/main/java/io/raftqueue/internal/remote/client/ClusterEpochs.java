@@ -19,7 +19,10 @@ final class ClusterEpochs {
 
     static Result tag(Result result, int epoch) {
         long tag = (long) epoch << SHIFT;
-        if (result instanceof Result.Taken taken) {
+        if (result instanceof Result.Runs runs) {
+            return new Result.Runs(
+                    runs.parts().stream().map(part -> tag(part, epoch)).toList());
+        } else if (result instanceof Result.Taken taken) {
             return new Result.Taken(
                     taken.queueUid() | tag, taken.firstId(), taken.count(), taken.bodyQueue(), taken.firstBody());
         } else if (result instanceof Result.Leased leased) {
@@ -31,7 +34,8 @@ final class ClusterEpochs {
                     leased.firstBody(),
                     leased.deliveryCount(),
                     leased.entry(),
-                    leased.leaseMillis());
+                    leased.leaseMillis(),
+                    leased.firstDeliveredAtMillis());
         }
         return result;
     }
@@ -53,7 +57,11 @@ final class ClusterEpochs {
                     nack.error());
         } else if (command instanceof DeliveryCommand.Extend extend) {
             return new DeliveryCommand.Extend(
-                    extend.queue(), untag(extend.queueUid(), epoch), extend.deliveries(), extend.leaseMillis());
+                    extend.queue(),
+                    untag(extend.queueUid(), epoch),
+                    extend.deliveries(),
+                    extend.leaseMillis(),
+                    extend.exact());
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return new SendingCommand.AckAndSend(
                     ack.queue(), untag(ack.queueUid(), epoch), ack.delivery(), ack.sends());

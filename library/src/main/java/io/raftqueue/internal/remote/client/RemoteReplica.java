@@ -15,6 +15,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
@@ -87,6 +88,9 @@ public final class RemoteReplica implements QueueBackend {
      * report less.
      */
     private volatile int level = CommandCodec.LEVEL_6;
+
+    /** Whether the last response came from a server that knows no command above level 6. */
+    private volatile boolean oldServer;
 
     private volatile long secret;
     private volatile String serverStatus = "";
@@ -181,6 +185,7 @@ public final class RemoteReplica implements QueueBackend {
     private void updateServerState(ServerReply reply) {
         ProtocolResponse response = reply.response();
         level = Math.max(CommandCodec.LEVEL_6, response.level());
+        oldServer = level < CommandCodec.LEVEL_7 && response.server().cluster() == null;
         if (response.secret() != 0) {
             secret = response.secret();
         }
@@ -197,8 +202,9 @@ public final class RemoteReplica implements QueueBackend {
     @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
-        // An older server would reject the whole request, with the other commands in it. A lease only loses its name.
-        if (!(command instanceof DeliveryCommand.Lease) && command.level() > level) {
+        // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
+        if (oldServer && command.withoutOptionalParts().level() > CommandCodec.LEVEL_6) {
+            refresh(command.queue()); // finds out whether it has been upgraded
             return CompletableFuture.failedFuture(new NoLeaderException(
                     "not applied: not every member of the cluster is known to run a release that can do this;"
                             + " upgrade them, or retry when they are up (" + describeState() + ")"));
@@ -236,9 +242,9 @@ public final class RemoteReplica implements QueueBackend {
         return level;
     }
 
-    /** The level is unknown before the first response, so the name is dropped later, where it cannot be used. */
+    /** The level is unknown before the first response, so they are removed later, where they cannot be used. */
     @Override
-    public boolean acceptsConsumerNames() {
+    public boolean acceptsOptionalParts() {
         return true;
     }
 
@@ -329,13 +335,23 @@ public final class RemoteReplica implements QueueBackend {
             return CompletableFuture.completedFuture(
                     new Messages(stats == null ? 0 : stats.uid(), List.of(), 0, Map.of()));
         }
-        return sendReadOnly(new ClientRequest.Browse(queue, states, fromId, limit), deadline.toNanos())
-                .thenApply(reply -> {
-                    onResponse(reply);
-                    bodies.browsed(queue, reply.response());
-                    Messages found = reply.response().messages();
-                    return found == null ? new Messages(0, List.of(), 0, Map.of()) : found;
-                });
+        return list(queue, new ClientRequest.Browse(queue, states, fromId, limit));
+    }
+
+    @Override
+    public CompletableFuture<Messages> select(String queue, Selection selection) {
+        return oldServer // which has neither names nor priorities
+                ? messages(queue, Set.of(), 0, 0)
+                : list(queue, new ClientRequest.Select(queue, selection));
+    }
+
+    private CompletableFuture<Messages> list(String queue, ClientRequest request) {
+        return sendReadOnly(request, deadline.toNanos()).thenApply(reply -> {
+            onResponse(reply);
+            bodies.browsed(queue, reply.response());
+            Messages found = reply.response().messages();
+            return found == null ? new Messages(0, List.of(), 0, Map.of()) : found;
+        });
     }
 
     @Override

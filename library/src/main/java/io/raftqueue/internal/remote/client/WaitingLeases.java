@@ -233,12 +233,13 @@ final class WaitingLeases {
             }
             onResponse.accept(reply);
             List<@Nullable Result> results = reply.response().results();
+            Result result = results.isEmpty() ? null : results.get(0);
             if (results.isEmpty()) {
                 stats.acceptArrivals(reply).forEach(WaitingLeases.this::onArrival);
-            } else if (results.get(0) instanceof Result.Leased leased && leased.count() > 0) {
+            } else if (result != null && result.parts().get(0) instanceof Result.Leased leased && leased.count() > 0) {
                 onArrival(lease.queue());
                 onLeased.accept(reply.requestedAt());
-                return ClusterEpochs.tag(leased, reply.epoch());
+                return ClusterEpochs.tag(result, reply.epoch());
             }
             return NOTHING;
         }

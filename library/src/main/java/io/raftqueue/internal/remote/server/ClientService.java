@@ -6,6 +6,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -141,6 +142,8 @@ public final class ClientService {
             return getStats(statsRequest.queues(), permissions);
         } else if (request instanceof ClientRequest.Browse browse) {
             return browse(browse, permissions);
+        } else if (request instanceof ClientRequest.Select select) {
+            return select(select, permissions);
         } else if (request instanceof ClientRequest.Read read) {
             return read(read, permissions);
         }
@@ -150,7 +153,9 @@ public final class ClientService {
     /** Estimates the message bytes in the response, so that memory can be reserved before anything is fetched. */
     public long estimateBytes(ClientRequest request) {
         if (!(request instanceof ClientRequest.Apply apply)) {
-            return request instanceof ClientRequest.Browse ? MAX_BROWSE_BYTES : 0;
+            return request instanceof ClientRequest.Browse || request instanceof ClientRequest.Select
+                    ? MAX_BROWSE_BYTES
+                    : 0;
         }
         long all = 0;
         for (Command command : apply.batch().commands()) {
@@ -190,27 +195,43 @@ public final class ClientService {
     private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {
         CommandChecks.check(permissions, ClientRole.BROWSE, request.queue());
         int limit = Math.min(request.limit(), MAX_BROWSE_MESSAGES);
-        return backend.messages(request.queue(), request.states(), request.from(), limit)
-                .thenApplyAsync(
-                        found -> {
-                            List<Body> bodies = new ArrayList<>();
-                            long size = 0;
-                            for (StoredMessage message : found.messages()) {
-                                if (size > MAX_BROWSE_BYTES) {
-                                    break;
-                                }
-                                int before = bodies.size();
-                                responses.read(message.bodyQueue(), message.body(), true, bodies);
-                                if (message.errorQueue() != 0) {
-                                    responses.read(message.errorQueue(), message.errorBody(), true, bodies);
-                                }
-                                for (Body body : bodies.subList(before, bodies.size())) {
-                                    size += body.bytes().length;
-                                }
-                            }
-                            return responses.browsed(List.of(request.queue()), bodies, found);
-                        },
-                        readers);
+        return withBodies(request.queue(), backend.messages(request.queue(), request.states(), request.from(), limit));
+    }
+
+    private CompletableFuture<ProtocolResponse> select(ClientRequest.Select request, ClientPermissions permissions) {
+        CommandChecks.check(permissions, ClientRole.BROWSE, request.queue());
+        Selection bounded = request.selection() instanceof Selection.InDeliveryOrder page
+                ? new Selection.InDeliveryOrder(
+                        page.priority(), page.fromId(), Math.min(page.limit(), MAX_BROWSE_MESSAGES))
+                : request.selection();
+        // The client's own read barrier may have been served by another node.
+        return withBodies(
+                request.queue(),
+                backend.readBarrier(deadline()).thenCompose(upToDate -> backend.select(request.queue(), bounded)));
+    }
+
+    private CompletableFuture<ProtocolResponse> withBodies(
+            String queue, CompletableFuture<QueueBackend.Messages> listing) {
+        return listing.thenApplyAsync(
+                found -> {
+                    List<Body> bodies = new ArrayList<>();
+                    long size = 0;
+                    for (StoredMessage message : found.messages()) {
+                        if (size > MAX_BROWSE_BYTES) {
+                            break;
+                        }
+                        int before = bodies.size();
+                        responses.read(message.bodyQueue(), message.body(), true, bodies);
+                        if (message.errorQueue() != 0) {
+                            responses.read(message.errorQueue(), message.errorBody(), true, bodies);
+                        }
+                        for (Body body : bodies.subList(before, bodies.size())) {
+                            size += body.bytes().length;
+                        }
+                    }
+                    return responses.browsed(List.of(queue), bodies, found);
+                },
+                readers);
     }
 
     /**

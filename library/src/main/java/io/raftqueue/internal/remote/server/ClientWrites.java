@@ -148,9 +148,9 @@ final class ClientWrites {
                 new ClientCommand(request.session(), request.request(), 0, supported(request.lease())));
     }
 
-    /** Leases must keep working during a rolling upgrade, so they lose their names until all members can store them. */
+    /** Takes and leases must keep working during a rolling upgrade. */
     private Command supported(Command command) {
-        return backend.acceptsConsumerNames() ? command : DeliveryCommand.Lease.unnamed(command);
+        return backend.acceptsOptionalParts() ? command : command.withoutOptionalParts();
     }
 
     CompletableFuture<ProtocolResponse> fence(ClientRequest.Fence request, ClientPermissions permissions) {

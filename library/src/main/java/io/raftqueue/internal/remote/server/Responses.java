@@ -146,7 +146,8 @@ final class Responses {
                 failures.put(i, ClientFailure.of(Causes.unwrap(failure)));
             } else {
                 changed.add(queues.get(i));
-                receives |= outcomes.results[i] instanceof Result.Leased;
+                receives |= outcomes.results[i] != null
+                        && outcomes.results[i].parts().get(0) instanceof Result.Leased;
             }
         }
         return build(receives ? backend.secret() : 0, waitedMillis, "", changed, results, failures, bodies, null);
@@ -180,14 +181,16 @@ final class Responses {
     private @Nullable List<Body> bodies(Outcomes outcomes, boolean blocking) {
         List<Body> bodies = new ArrayList<>();
         for (Result result : outcomes.results) {
-            boolean complete = true;
-            if (result instanceof Result.Taken taken) {
-                complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), blocking, bodies);
-            } else if (result instanceof Result.Leased leased) {
-                complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), blocking, bodies);
-            }
-            if (!complete) {
-                return null;
+            for (Result part : result == null ? List.<Result>of() : result.parts()) {
+                boolean complete = true;
+                if (part instanceof Result.Taken taken) {
+                    complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), blocking, bodies);
+                } else if (part instanceof Result.Leased leased) {
+                    complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), blocking, bodies);
+                }
+                if (!complete) {
+                    return null;
+                }
             }
         }
         return bodies;

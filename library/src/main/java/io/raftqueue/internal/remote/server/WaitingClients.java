@@ -138,6 +138,7 @@ final class WaitingClients {
         if (stats == null
                 || !mayLease(stats)
                 || stats.settings().get(Setting.PAUSED) == 1
+                || stats.settings().limitsDeliveries()
                 || stats.settings().get(Setting.DELAY) > 0) {
             return null;
         }

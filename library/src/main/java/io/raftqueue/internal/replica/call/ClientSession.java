@@ -473,7 +473,7 @@ public final class ClientSession {
         List<Submission> unread = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             Submission s = batch.submissions.get(i);
-            if (results.get(i) instanceof Result.Taken taken && taken.count() > 0 && !readable.test(messages(taken))) {
+            if (!results.get(i).takes().stream().map(ClientSession::messages).allMatch(readable)) {
                 unread.add(s);
             } else {
                 complete(List.of(s), List.of(results.get(i)));

@@ -8,9 +8,11 @@ import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.EncodedMessages;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
- * have their own TTL or are dead-lettered on expiry) and for more idempotency keys. A node whose heap they filled would
+ * have a priority, a name or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose heap they filled would
  * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. When
  * there are many dead letters, it rejects leases from the queues that hold them, because a leased message may become one.
  *
@@ -33,6 +35,12 @@ public final class HeapCapacity implements AutoCloseable {
     private static final long GROUP_BYTES = 180;
     /** The heap bytes of an idempotency key, including its share of a snapshot being encoded. */
     private static final long KEY_BYTES = 100;
+
+    /** The additional heap bytes of a message with a name. */
+    private static final long NAME_BYTES = 150;
+
+    /** The heap bytes of a gap that a message removed out of order leaves among the waiting ones. */
+    private static final long GAP_BYTES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
@@ -77,7 +85,13 @@ public final class HeapCapacity implements AutoCloseable {
         dead = now.deadLetterCount();
         keys = now.recordCount();
         stoppedQueues = findStoppedQueues(now);
-        state.add(tracked * MESSAGE_BYTES + now.groupCount() * GROUP_BYTES + keys * KEY_BYTES - state.used());
+        state.add(tracked * MESSAGE_BYTES
+                + now.groupCount() * GROUP_BYTES
+                + keys * KEY_BYTES
+                + now.nameCount() * NAME_BYTES
+                + now.gapCount() * GAP_BYTES
+                + now.labelBytes()
+                - state.used());
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
     }
@@ -132,7 +146,8 @@ public final class HeapCapacity implements AutoCloseable {
         } else if (full) {
             return new OverloadedException(
                     "not stored: " + tracked + " messages that are leased, delayed, dead, in a group,"
-                            + " have a time to live of their own or are kept when they expire, and " + keys
+                            + " have a priority, a name or a time to live of their own or are kept when they expire, and "
+                            + keys
                             + " known keys take half of this node's heap, including requests in flight; "
                             + "other sends, takes and leases still work; delete dead letters, shorten "
                             + "deduplicationWindow, or give all nodes more heap");
@@ -155,12 +170,8 @@ public final class HeapCapacity implements AutoCloseable {
      */
     public static long growth(Command submitted, Function<String, @Nullable ReplicatedQueueStats> queues) {
         Command command = submitted.unwrap();
-        long growth = 0;
         if (command instanceof SendingCommand.AckAndSend ack) {
-            for (SendingCommand.TargetedSend to : ack.sends()) {
-                growth += growth(to.sending(), queues.apply(to.queue()));
-            }
-            return Math.max(0, growth - MESSAGE_BYTES); // it removes one
+            return Math.max(0, growth(ack.sends(), queues) - MESSAGE_BYTES); // it removes one
         } else if (command instanceof DeliveryCommand.Lease) {
             ReplicatedQueueStats from = queues.apply(command.queue());
             return from == null
@@ -168,11 +179,16 @@ public final class HeapCapacity implements AutoCloseable {
                             || from.deliveries().headTracked()
                     ? 0
                     : MESSAGE_BYTES;
+        } else if (command instanceof SendingCommand.SendMany many) {
+            return growth(many.sends(), queues);
+        } else if (command instanceof Command.Configure configure && configure.options() != null) {
+            return QueueMetadata.heapBytes(configure.options().putLabels());
         } else if (!command.needsDiskSpace()) {
             return 0;
         }
         ReplicatedQueueStats queue = queues.apply(command.queue());
         boolean tracksAll = settings(queue).requiresTracking(false, -1, -1);
+        long growth = 0;
         EncodedMessages encoded = command.encodedBodies();
         for (int i = 0; i < command.bodies(); i++) {
             if (command instanceof SendingCommand.SendEach sendEach) {
@@ -186,11 +202,21 @@ public final class HeapCapacity implements AutoCloseable {
         return growth;
     }
 
+    private static long growth(
+            List<SendingCommand.TargetedSend> sends, Function<String, @Nullable ReplicatedQueueStats> queues) {
+        return sends.stream()
+                .mapToLong(to -> growth(to.sending(), queues.apply(to.queue())))
+                .sum();
+    }
+
     private static long growth(SendingCommand.OutgoingMessage sending, @Nullable ReplicatedQueueStats queue) {
         boolean grouped = sending.message().group() != null;
-        boolean isTracked =
-                settings(queue).requiresTracking(grouped, sending.delayMillis(), sending.timeToLiveMillis());
+        boolean named = sending.scheduling().isNamed();
+        boolean isTracked = named
+                || sending.scheduling().priority() > 0
+                || settings(queue).requiresTracking(grouped, sending.delayMillis(), sending.timeToLiveMillis());
         return (isTracked ? MESSAGE_BYTES : 0)
+                + (named ? NAME_BYTES : 0)
                 + (grouped ? GROUP_BYTES : 0)
                 + (sending.message().key() == null ? 0 : KEY_BYTES);
     }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica.call;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.internal.membership.FormatLevels;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import java.util.ArrayList;
@@ -102,7 +103,8 @@ public final class VersionGate {
 
     /** Whether the error message for this command mentions leases, as in released versions. */
     static boolean namesLeases(Command command) {
-        return command instanceof DeliveryCommand.Lease || command instanceof Command.Configure;
+        return command instanceof DeliveryCommand.Lease
+                || (command instanceof Command.Configure && command.level() < CommandCodec.LEVEL_7);
     }
 
     /** The exception for a command that was not sent because of its level. */

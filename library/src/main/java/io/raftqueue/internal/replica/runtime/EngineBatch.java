@@ -3,9 +3,7 @@ package io.raftqueue.internal.replica.runtime;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
-import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.ResultCodec;
 import java.util.ArrayList;
@@ -27,9 +25,7 @@ final class EngineBatch {
      */
     static @Nullable RuntimeException rejection(List<Command> commands, NodeOptions options) {
         for (Command command : commands) {
-            if (command instanceof DeliveryCommand.PassTime
-                    || command instanceof DeliveryCommand.Rewrite
-                    || command instanceof ClientCommand) {
+            if (command.isInternal()) {
                 return new IllegalArgumentException("not applied: only the node itself may submit " + command.tag());
             }
             long all = 0;

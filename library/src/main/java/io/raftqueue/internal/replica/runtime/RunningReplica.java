@@ -20,6 +20,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
@@ -314,6 +315,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public CompletableFuture<Messages> messages(String queue, Set<StoredState> states, long fromId, int limit) {
         return read(() -> core.messages(queue, states, fromId, limit));
+    }
+
+    @Override
+    public CompletableFuture<Messages> select(String queue, Selection selection) {
+        return read(() -> core.select(queue, selection));
     }
 
     @Override

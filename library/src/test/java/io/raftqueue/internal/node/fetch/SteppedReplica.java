@@ -202,9 +202,11 @@ final class SteppedReplica extends InMemoryReplica {
     }
 
     private void remember(@Nullable Result result, Set<Long> numbers) {
-        FetchedMessage.Run run = FetchedMessage.Run.of(result, 0);
-        for (int i = 0; run != null && i < run.count(); i++) {
-            numbers.add(number(run.locations().bodyQueue(), run.locations().firstBody() + i));
+        for (FetchedMessage.Run run :
+                result == null ? List.<FetchedMessage.Run>of() : FetchedMessage.Run.of(result, 0)) {
+            for (int i = 0; i < run.locations().count(); i++) {
+                numbers.add(number(run.locations().bodyQueue(), run.locations().firstBody() + i));
+            }
         }
     }
 

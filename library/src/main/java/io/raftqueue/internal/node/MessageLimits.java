@@ -1,0 +1,50 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.queue.MessageBody;
+
+/** Checks new messages for one queue against the size limits of this node or client. */
+final class MessageLimits {
+    private static final int MAX_METADATA_LENGTH = 64 << 10;
+    private static final int MAX_BATCH_MESSAGES = 100_000;
+
+    private final String queue;
+    private final int maxMessageBytes;
+    private final int maxBatchBytes;
+
+    MessageLimits(String queue, NodeOptions options) {
+        this.queue = queue;
+        this.maxMessageBytes = options.maxMessageBytes();
+        this.maxBatchBytes = options.maxBatchBytes();
+    }
+
+    /**
+     * @param number see {@link Payloads#describe}
+     */
+    void check(MessageBody message, int number) {
+        if (message.size() > maxMessageBytes) {
+            throw new MessageTooLargeException(
+                    Payloads.describe(number, "the message") + " for queue " + queue + " has " + message.size()
+                            + " bytes, more than the limit of " + maxMessageBytes
+                            + " (maxMessageBytes); it was not sent: send a reference, or raise the limit");
+        }
+        long metadataLength = message.contentType().length();
+        for (var header : message.headers().entrySet()) {
+            metadataLength += header.getKey().length() + header.getValue().length();
+        }
+        if (metadataLength > MAX_METADATA_LENGTH) {
+            throw new MessageTooLargeException("the headers and content type of "
+                    + Payloads.describe(number, "the message") + " for queue " + queue + " have " + metadataLength
+                    + " characters, more than the limit of " + MAX_METADATA_LENGTH + "; it was not sent");
+        }
+    }
+
+    void checkBatch(int messages, long bytes) {
+        if (bytes > maxBatchBytes || messages > MAX_BATCH_MESSAGES) {
+            throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message " + messages
+                    + " on: it has up to " + MAX_BATCH_MESSAGES + " messages, of up to " + maxBatchBytes
+                    + " bytes in total (maxBatchBytes); nothing was sent: split the batch");
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.node.fetch.Caller;
+import io.raftqueue.internal.node.fetch.FetchMode;
+import io.raftqueue.internal.node.fetch.FetchedMessage;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.ConfigureOptions;
+import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.spi.RefusedRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link RawQueues} on a node's backend. */
+final class ReplicatedRawQueues implements RawQueues {
+    private final ReplicatedNode node;
+
+    /** Never stopped: waiting callers end with the node. */
+    private final Lifecycle owner = new Lifecycle();
+
+    ReplicatedRawQueues(ReplicatedNode node) {
+        this.node = node;
+    }
+
+    private long deadline() {
+        return System.nanoTime() + node.options.deadline().toNanos();
+    }
+
+    private CompletableFuture<Result> submit(Supplier<Command> command) {
+        try {
+            return node.backend.submit(command.get(), deadline());
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public boolean isSupported() {
+        return node.backend.formatLevel() >= CommandCodec.LEVEL_7;
+    }
+
+    @Override
+    public CompletableFuture<Void> readBarrier() {
+        return node.backend.readBarrier(deadline());
+    }
+
+    @Override
+    public @Nullable ReplicatedQueueStats stats(String queue) {
+        return node.backend.queueStats(queue);
+    }
+
+    @Override
+    public List<ReplicatedQueueStats> allStats() {
+        return node.backend.allQueueStats();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> create(String queue, Change change) {
+        return configure(queue, change, Precondition.ABSENT).thenApply(result -> {
+            if (isRefused(result, Result.Refusal.QUEUE_EXISTS)) {
+                return false;
+            }
+            SettingsChange.check(node, queue, change.deadLetterQueue(), result);
+            return true;
+        });
+    }
+
+    @Override
+    public CompletableFuture<Void> update(String queue, Change change) {
+        return configure(queue, change, Precondition.EXISTS)
+                .thenAccept(
+                        result -> SettingsChange.check(node, queue, change.deadLetterQueue(), existing(queue, result)));
+    }
+
+    private CompletableFuture<Result> configure(String queue, Change change, Precondition precondition) {
+        return submit(() -> new Command.Configure(
+                queue,
+                change.settings(),
+                new ConfigureOptions(
+                        precondition,
+                        change.deadLetterQueue(),
+                        change.putLabels(),
+                        change.removeLabels(),
+                        System.currentTimeMillis())));
+    }
+
+    private static boolean isRefused(Result result, Result.Refusal reason) {
+        return result instanceof Result.Refused refused && refused.reason() == reason;
+    }
+
+    /** Returns the result, or throws if it says that the queue does not exist. */
+    private static Result existing(String queue, Result result) {
+        if (isRefused(result, Result.Refusal.NO_SUCH_QUEUE)
+                || isRefused(result, Result.Refusal.QUEUE_REQUIRED)
+                || (result instanceof Result.Deleted deleted && !deleted.existed())) {
+            throw new RefusedRequest(RefusedRequest.Reason.NO_SUCH_QUEUE, "there is no queue " + queue);
+        }
+        return result;
+    }
+
+    @Override
+    public CompletableFuture<Void> purge(String queue) {
+        return submit(() -> new Command.Purge(queue)).thenAccept(result -> existing(queue, result));
+    }
+
+    @Override
+    public CompletableFuture<Void> delete(String queue) {
+        return submit(() -> new Command.DeleteQueue(queue)).thenAccept(result -> existing(queue, result));
+    }
+
+    @Override
+    public CompletableFuture<List<Long>> send(String queue, List<OutgoingMessage> messages, @Nullable String retryId) {
+        return submit(() -> {
+                    var limits = new MessageLimits(queue, node.options);
+                    boolean keyed = false;
+                    long bytes = 0;
+                    for (int i = 0; i < messages.size(); i++) {
+                        MessageBody message = messages.get(i).message();
+                        keyed |= message.key() != null;
+                        bytes += message.size();
+                        limits.check(message, messages.size() == 1 ? 0 : i + 1);
+                    }
+                    limits.checkBatch(messages.size(), bytes);
+                    return new SendingCommand.SendEach(
+                            queue, messages, new SendingCommand.SendMode(true, true, keyed ? null : retryId));
+                })
+                .thenApply(result -> SendResults.ids(node, queue, existing(queue, result)));
+    }
+
+    @Override
+    public CompletableFuture<List<Received>> receive(
+            String queue, int max, Duration wait, @Nullable Duration lease, @Nullable String consumer) {
+        FetchMode mode = lease == null ? FetchMode.LEASE : lease.isZero() ? FetchMode.INSTANT : FetchMode.lease(lease);
+        var caller = new Caller<List<Received>>(
+                owner,
+                max,
+                node.options.deadline().toNanos(),
+                Runnable::run,
+                messages -> messages.stream().map(this::received).toList());
+        node.consumers.enter(queue, mode.named(consumer).timestamped(), caller, wait.toNanos());
+        return caller;
+    }
+
+    private Received received(FetchedMessage message) {
+        FetchedMessage.Lease lease = Objects.requireNonNull(message.lease());
+        return new Received(
+                message.id(),
+                message.readBody(),
+                lease.deliveryCount(),
+                lease.firstDeliveredAtMillis(),
+                node.receipts.write(message.queueUid(), new Delivery(message.id(), lease.entry())));
+    }
+
+    @Override
+    public CompletableFuture<List<Settled>> ack(String queue, List<String> receipts) {
+        return settle(receipts, (uid, deliveries) -> new DeliveryCommand.Ack(queue, uid, deliveries));
+    }
+
+    @Override
+    public CompletableFuture<List<Settled>> release(String queue, List<String> receipts) {
+        return settle(
+                receipts,
+                (uid, deliveries) ->
+                        new DeliveryCommand.Nack(queue, uid, deliveries, DeliveryCommand.NackType.RELEASE, -1, null));
+    }
+
+    @Override
+    public CompletableFuture<List<Settled>> setLease(String queue, List<String> receipts, Duration fromNow) {
+        return settle(
+                receipts,
+                (uid, deliveries) -> new DeliveryCommand.Extend(queue, uid, deliveries, fromNow.toMillis(), true));
+    }
+
+    /** A member that has just started may not know the receipt secret yet, so it catches up first. */
+    private CompletableFuture<List<Settled>> settle(
+            List<String> receipts, BiFunction<Long, List<Delivery>, Command> command) {
+        return node.backend.secret() != 0
+                ? settleNow(receipts, command)
+                : readBarrier().thenComposeAsync(upToDate -> settleNow(receipts, command), node.threads);
+    }
+
+    private CompletableFuture<List<Settled>> settleNow(
+            List<String> receipts, BiFunction<Long, List<Delivery>, Command> command) {
+        var outcomes = new Settled[receipts.size()];
+        var deliveries = new Delivery[receipts.size()];
+        Map<Long, List<Integer>> positionsByUid = new TreeMap<>();
+        for (int i = 0; i < receipts.size(); i++) {
+            Receipts.ParsedReceipt parsed = node.receipts.parse(receipts.get(i));
+            outcomes[i] = parsed == null ? Settled.INVALID : Settled.DONE;
+            if (parsed != null) {
+                deliveries[i] = parsed.delivery();
+                positionsByUid
+                        .computeIfAbsent(parsed.queueUid(), uid -> new ArrayList<>())
+                        .add(i);
+            }
+        }
+        List<CompletableFuture<?>> commands = new ArrayList<>(1);
+        positionsByUid.forEach((uid, positions) -> commands.add(submit(() -> command.apply(
+                        uid, positions.stream().map(i -> deliveries[i]).toList()))
+                .thenAccept(result -> Leases.stale(result, positions.size())
+                        .forEach(stale -> outcomes[positions.get(stale)] = Settled.STALE))));
+        return CompletableFuture.allOf(commands.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> Arrays.asList(outcomes));
+    }
+}

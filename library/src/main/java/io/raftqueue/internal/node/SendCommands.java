@@ -1,0 +1,104 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.SendOptions;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.EncodedMessages;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.Scheduling;
+import io.raftqueue.internal.queue.Scheduling.OnName;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.SendingCommand.SendMode;
+import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the commands that send to one queue. Each is in the oldest format that can express it, so that sends without
+ * newer options work during a rolling upgrade.
+ *
+ * @param <T> the payload type
+ */
+final class SendCommands<T> {
+    private final ReplicatedNode node;
+    private final String queue;
+    private final Payloads<T> payloads;
+
+    SendCommands(ReplicatedNode node, String queue, Payloads<T> payloads) {
+        this.node = node;
+        this.queue = queue;
+        this.payloads = payloads;
+    }
+
+    /**
+     * @param mode non-null if the result must identify duplicates
+     */
+    Command one(T payload, SendOptions options, @Nullable SendMode mode) {
+        OutgoingMessage sending = outgoing(payload, options, 0, false);
+        return sending.isPlain()
+                ? new Command.Send(queue, sending.message())
+                : new SendingCommand.SendEach(queue, List.of(sending), mode);
+    }
+
+    /** Like {@link #one}. Returns null if there are no payloads. */
+    @Nullable
+    Command all(Collection<? extends T> batch, Function<? super T, SendOptions> optionsFor, @Nullable SendMode mode) {
+        var all = new EncodedMessages.Collector();
+        long bytes = 0;
+        for (T payload : batch) {
+            int number = all.size() + 1;
+            OutgoingMessage sending = outgoing(payload, optionsFor.apply(payload), number, false);
+            bytes += sending.message().size();
+            payloads.limits.checkBatch(number, bytes);
+            all.add(sending);
+        }
+        return all.size() == 0 ? null : all.toCommand(queue, mode);
+    }
+
+    /** Encodes a message that is sent atomically with an ack, or with messages to other queues. */
+    SendingCommand.TargetedSend targeted(T payload, SendOptions options, boolean withAck) {
+        if (withAck && options.key() != null) {
+            throw new IllegalArgumentException(
+                    "a message sent with an ack has no key: the ack is applied only once, and so are its sends");
+        }
+        return new SendingCommand.TargetedSend(queue, outgoing(payload, options, 0, withAck));
+    }
+
+    /**
+     * @param number see {@link Payloads#describe}
+     * @param withAck whether a retry is compared with the first attempt including its delay
+     */
+    private OutgoingMessage outgoing(T payload, SendOptions options, int number, boolean withAck) {
+        if (options.keepExisting() && options.name() == null) {
+            throw new IllegalArgumentException("keepExisting needs a name: it keeps the waiting message of that name");
+        }
+        MessageBody body = payloads.encode(payload, options, number);
+        Duration wait = options.at() == null ? options.delay() : until(options.at());
+        long delay = wait == null ? -1 : SettingValues.millis(wait);
+        long timeToLive = options.timeToLive() == null ? -1 : SettingValues.millis(options.timeToLive());
+        boolean timed = delay >= 0 || timeToLive >= 0 || options.key() != null || options.group() != null;
+        if (timed
+                && !node.stateMachineValidates()
+                && node.settingValues(queue).expiresBeforeDelivery(options.group() != null, delay, timeToLive)) {
+            throw node.expiresBeforeDelivery(queue, number);
+        }
+        OnName onName = options.name() == null ? OnName.UNNAMED : options.keepExisting() ? OnName.KEEP : OnName.REPLACE;
+        return new OutgoingMessage(
+                body, delay, timeToLive, new Scheduling(options.priority(), onName, withAck && options.at() != null));
+    }
+
+    private static Duration until(Instant at) {
+        Duration wait = Duration.between(Instant.now(), at);
+        if (wait.compareTo(TimeLimits.MAX_DELAY) > 0) {
+            throw new IllegalArgumentException(
+                    "at is " + at + ": it must be at most " + TimeText.of(TimeLimits.MAX_DELAY) + " from now");
+        }
+        return wait.isNegative() ? Duration.ZERO : wait;
+    }
+}

@@ -1,0 +1,240 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.queue.Result.Refusal;
+import io.raftqueue.internal.queue.Result.SendOutcome;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages of one command, to any number of queues: all are stored or none. Each message sees the keys and names of
+ * those before it. {@link #check} must pass before {@link #store} is called.
+ */
+final class AtomicSend {
+    /** How idempotency keys are treated. */
+    enum Keys {
+        IGNORED,
+        /** A known key with different content refuses the command. */
+        COMPARED,
+        FIRST_WINS
+    }
+
+    /** What the command would do to one queue. */
+    private static final class Target {
+        /** Null until a missing queue is created. */
+        @Nullable
+        QueueData queue;
+
+        final Settings settings;
+        final int firstPosition;
+
+        /** Caches the content fingerprints, which are expensive to compute. */
+        final Map<String, Long> newKeys = new TreeMap<>();
+
+        /** The sizes of the named messages that the command has stored so far. */
+        final Map<String, Long> newNames = new TreeMap<>();
+
+        int stored;
+
+        /** The net growth of the queue. */
+        long messages;
+
+        long bytes;
+
+        Target(@Nullable QueueData queue, int firstPosition) {
+            this.queue = queue;
+            this.settings = queue == null ? Settings.INITIAL : queue.settings();
+            this.firstPosition = firstPosition;
+        }
+    }
+
+    private final BatchContext batch;
+    private final Queues queues;
+    private final Keys keys;
+    private final List<OutgoingMessage> sendings;
+    private final IntFunction<String> queueAt;
+    private final TreeMap<String, Target> targets = new TreeMap<>();
+    private @Nullable TrackedMessage acked;
+
+    /**
+     * @param queueAt returns the queue of the message at a position
+     */
+    AtomicSend(BatchContext batch, Keys keys, List<OutgoingMessage> sendings, IntFunction<String> queueAt) {
+        this.batch = batch;
+        this.queues = batch.queues;
+        this.keys = keys;
+        this.sendings = sendings;
+        this.queueAt = queueAt;
+    }
+
+    /** Like {@link #check}, for a command that also removes this message, which frees its capacity and its name. */
+    Result.@Nullable Refused checkWithAck(QueueData queue, TrackedMessage message) {
+        acked = message;
+        Target target = new Target(queue, 0);
+        target.messages = -1;
+        target.bytes = -message.bytes;
+        targets.put(queue.name(), target);
+        return check();
+    }
+
+    /** Returns why the messages cannot all be sent, with the position of one that is at fault, or null. */
+    Result.@Nullable Refused check() {
+        Result.Refused invalid = null;
+        for (int i = 0; i < sendings.size(); i++) {
+            int position = i;
+            OutgoingMessage item = sendings.get(i);
+            Target target = targets.computeIfAbsent(queueAt.apply(i), name -> new Target(queues.find(name), position));
+            MessageBody message = item.message();
+            IdempotencyKeys.Sent previous = findPreviousSend(target, message);
+            boolean keyed = keys != Keys.IGNORED
+                    && message.key() != null
+                    && target.settings.get(Setting.DEDUPLICATION_WINDOW) > 0;
+            long content = keyed || previous != null
+                    ? message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())
+                    : 0;
+            Long fingerprint = previous != null
+                    ? (Long) previous.fingerprint()
+                    : keyed ? target.newKeys.putIfAbsent(message.key(), content) : null;
+            if (fingerprint != null && fingerprint != content && keys == Keys.COMPARED) {
+                return new Result.Refused(Refusal.KEY_REUSED, i);
+            }
+            if (fingerprint == null) {
+                count(target, item);
+                Refusal refusal = invalid == null ? validate(target.settings, item) : null;
+                invalid = refusal == null ? invalid : new Result.Refused(refusal, i);
+            }
+        }
+        return invalid != null ? invalid : checkCapacity();
+    }
+
+    private void count(Target target, OutgoingMessage item) {
+        long size = item.message().size();
+        if (item.scheduling().isNamed()) {
+            String name = Objects.requireNonNull(item.message().name());
+            Long earlier = target.newNames.get(name);
+            TrackedMessage waiting = earlier != null || target.queue == null
+                    ? null
+                    : target.queue.tracked.names.waiting(NameIndex.hash(name));
+            if (earlier != null || (waiting != null && waiting != acked)) {
+                if (keeps(item, waiting)) {
+                    return;
+                }
+                target.messages--;
+                target.bytes -= earlier != null ? earlier : Objects.requireNonNull(waiting).bytes;
+            }
+            target.newNames.put(name, size);
+        }
+        target.stored++;
+        target.messages++;
+        target.bytes += size;
+    }
+
+    /**
+     * Whether a named send leaves the waiting message. One that has expired is replaced, because it is never delivered.
+     *
+     * @param waiting null for an earlier message of this command
+     */
+    private boolean keeps(OutgoingMessage item, @Nullable TrackedMessage waiting) {
+        return item.scheduling().onName() == Scheduling.OnName.KEEP
+                && (waiting == null || !waiting.hasExpired(batch.time));
+    }
+
+    private @Nullable Refusal validate(Settings settings, OutgoingMessage item) {
+        boolean grouped = item.message().group() != null;
+        if (queues.rules().checksTimes()
+                && settings.expiresBeforeDelivery(grouped, item.delayMillis(), item.timeToLiveMillis())) {
+            return Refusal.EXPIRES_FIRST;
+        }
+        return settings.isTooLarge(item.message()) ? Refusal.TOO_LARGE : null;
+    }
+
+    private Result.@Nullable Refused checkCapacity() {
+        int newKeys = 0;
+        int newQueues = 0;
+        for (Target target : targets.values()) {
+            newKeys += target.newKeys.size();
+            newQueues += target.queue == null ? 1 : 0;
+        }
+        if (newKeys > 0 && !batch.sends.keys.hasCapacityFor(newKeys, batch.time)) {
+            return new Result.Refused(Refusal.TOO_MANY_KEYS);
+        }
+        for (Target target : targets.values()) {
+            QueueData queue = target.queue;
+            if (queue != null && target.stored > 0 && !queue.hasCapacityFor(target.messages, target.bytes)) {
+                queues.touched.add(queue);
+                queue.countRefused(target.stored);
+                return new Result.Refused(Refusal.QUEUE_FULL, target.firstPosition);
+            }
+        }
+        return queues.hasCapacityFor(newQueues) ? null : new Result.Refused(Refusal.TOO_MANY_QUEUES);
+    }
+
+    private IdempotencyKeys.@Nullable Sent findPreviousSend(Target target, MessageBody message) {
+        String key = message.key();
+        return key == null || keys == Keys.IGNORED || target.queue == null
+                ? null
+                : batch.sends.findKey(target.queue, key, batch.time);
+    }
+
+    /** Stores the messages, and returns the outcome of each. */
+    List<SendOutcome> store() {
+        List<SendOutcome> outcomes = new ArrayList<>(sendings.size());
+        for (int i = 0; i < sendings.size(); i++) {
+            String name = queueAt.apply(i);
+            outcomes.add(store(name, Objects.requireNonNull(targets.get(name)), sendings.get(i), batch.slot + i));
+        }
+        return outcomes;
+    }
+
+    private SendOutcome store(String name, Target target, OutgoingMessage item, int slot) {
+        MessageBody message = item.message();
+        IdempotencyKeys.Sent previous = findPreviousSend(target, message);
+        if (previous != null) {
+            return new SendOutcome(previous.id(), SendOutcome.Kind.DUPLICATE, 0, 0);
+        }
+        if (target.queue == null) {
+            target.queue = queues.create(name, message.sentAtMillis());
+        }
+        QueueData queue = Objects.requireNonNull(target.queue, "the limit on queues was checked");
+        queues.touched.add(queue);
+        SendOutcome outcome = item.scheduling().isNamed()
+                ? takeName(queue, item)
+                : new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, 0);
+        if (outcome.kind() != SendOutcome.Kind.KEPT) {
+            batch.runs.stored(queue.uid(), queue.nextBody(), 1, slot);
+            queue.add(item, batch.time, queues.rules());
+        }
+        String key = message.key();
+        Long content = key == null ? null : target.newKeys.get(key);
+        if (key != null && content != null) {
+            batch.sends.addKey(queue, key, content, outcome.id(), batch.time);
+        }
+        return outcome;
+    }
+
+    /** Frees the name for the next message of the queue, unless the waiting message is kept. */
+    private SendOutcome takeName(QueueData queue, OutgoingMessage item) {
+        UUID name = NameIndex.hash(Objects.requireNonNull(item.message().name()));
+        TrackedMessage holder = queue.tracked.names.holder(name);
+        TrackedMessage leased = queue.tracked.names.leased(name);
+        long leasedId = leased == null ? 0 : leased.id;
+        if (holder == null || holder.state == StoredState.LEASED || holder == acked) {
+            if (holder != null) {
+                queue.tracked.supersede(holder);
+            }
+            return new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, leasedId);
+        }
+        if (keeps(item, holder)) {
+            return new SendOutcome(holder.id, SendOutcome.Kind.KEPT, 0, leasedId);
+        }
+        queue.purge(holder, batch.runs);
+        return new SendOutcome(queue.nextId(), SendOutcome.Kind.REPLACED, holder.id, leasedId);
+    }
+}

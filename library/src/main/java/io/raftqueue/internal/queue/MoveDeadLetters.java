@@ -1,0 +1,165 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.queue.CommandCodec.Bodies;
+import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
+import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.wire.WireReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores failed and rejected dead letters in the queue's dead-letter queue and removes them here, in one step. The
+ * leader proposes it, because the state machine has no bodies. A message is skipped unless it is still that dead letter,
+ * and none is moved past one for which the target has no capacity.
+ *
+ * @param moved at least one; each with its body's current location, and the body to store in the target
+ */
+public record MoveDeadLetters(String queue, long queueUid, String target, List<Rewritten> moved) implements Command {
+    public MoveDeadLetters {
+        moved = List.copyOf(moved);
+        if (moved.isEmpty()) {
+            throw new IllegalArgumentException("a move from queue " + queue + " carries no message");
+        }
+    }
+
+    /** The dead letters that can be moved now, in id order. */
+    public record Candidates(String queue, long queueUid, String target, List<StoredMessage> messages) {
+        /**
+         * Returns a dead letter in the form in which it is moved. It has no name, with which it could replace another.
+         *
+         * @param error its last error text, or null
+         */
+        public Rewritten prepare(StoredMessage message, MessageBody body, @Nullable String error) {
+            var headers = new TreeMap<>(body.headers());
+            headers.remove(MessageBody.NAME);
+            headers.remove(Origin.ERROR_HEADER);
+            if (error != null) {
+                headers.put(Origin.ERROR_HEADER, error);
+            }
+            headers.put(
+                    Origin.HEADER,
+                    Origin.afterMove(body.headers(), queue, message.id(), message.deliveries())
+                            .header());
+            return new Rewritten(message.id(), message.bodyQueue(), message.body(), body.withHeaders(headers));
+        }
+    }
+
+    /** Returns up to {@code limit} dead letters of the queue that a command would move now, or null if there is none. */
+    static @Nullable Candidates candidates(QueueData source, Queues queues, int limit) {
+        int movable = source.tracked.count(StoredState.FAILED) + source.tracked.count(StoredState.REJECTED);
+        QueueData target = movable == 0 ? null : targetOf(source, queues);
+        if (target == null || !target.hasCapacityFor(1, 0)) {
+            return null;
+        }
+        List<StoredMessage> messages = new ArrayList<>();
+        long bytes = 0;
+        for (TrackedMessage message : source.tracked.from(0, StoredState.DEAD)) {
+            if (isMovable(message)) {
+                bytes += message.bytes;
+                if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
+                    break;
+                }
+                messages.add(source.describe(message));
+            }
+            if (messages.size() == Math.min(limit, movable)) {
+                break;
+            }
+        }
+        return messages.isEmpty() ? null : new Candidates(source.name(), source.uid(), target.name(), messages);
+    }
+
+    /** Returns null if there is no dead-letter queue, or it was deleted or recreated as another kind. */
+    private static @Nullable QueueData targetOf(QueueData source, Queues queues) {
+        String name = source.settings().deadLetterQueue();
+        QueueData target = name == null ? null : queues.find(name);
+        return target != null && target.settings().isFifo() == source.settings().isFifo() ? target : null;
+    }
+
+    private static boolean isMovable(TrackedMessage message) {
+        return message.state == StoredState.FAILED || message.state == StoredState.REJECTED;
+    }
+
+    @Override
+    public CommandTag tag() {
+        return CommandTag.MOVE_DEAD_LETTERS;
+    }
+
+    @Override
+    public void writeNumbers(LongConsumer out) {
+        out.accept(queueUid);
+        Rewritten.writeAll(moved, out);
+    }
+
+    @Override
+    public void forEachOtherQueue(Consumer<String> out) {
+        out.accept(target);
+    }
+
+    static Command read(String queue, WireReader in, Bodies bodies) {
+        long uid = CommandCodec.readUid(in);
+        List<Rewritten> moved = Rewritten.readAll(in, bodies);
+        return new MoveDeadLetters(
+                queue, uid, Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name")), moved);
+    }
+
+    @Override
+    public int bodies() {
+        return moved.size();
+    }
+
+    @Override
+    public MessageBody body(int index) {
+        return moved.get(index).content();
+    }
+
+    @Override
+    public boolean isInternal() {
+        return true;
+    }
+
+    @Override
+    public boolean needsDiskSpace() {
+        return false;
+    }
+
+    @Override
+    public Result apply(QueueData queue, BatchContext batch) {
+        QueueData to = queue.uid() == queueUid ? targetOf(queue, batch.queues) : null;
+        if (to == null || !to.name().equals(target)) {
+            return new Result.Done();
+        }
+        batch.queues.touched.add(to);
+        for (int i = 0; i < moved.size(); i++) {
+            Rewritten item = moved.get(i);
+            TrackedMessage message = queue.tracked.find(item.id());
+            if (message == null
+                    || !isMovable(message)
+                    || message.bodyQueue != item.bodyQueue()
+                    || message.body != item.body()) {
+                continue;
+            }
+            if (!to.hasCapacityFor(1, message.bytes)) {
+                break;
+            }
+            int priority = item.content().group() == null ? message.priority : 0;
+            batch.runs.stored(to.uid(), to.nextBody(), 1, batch.slot + i);
+            to.add(
+                    new OutgoingMessage(
+                            item.content(), 0, -1, new Scheduling(priority, Scheduling.OnName.UNNAMED, false)),
+                    batch.time,
+                    batch.queues.rules());
+            queue.purge(message, batch.runs);
+        }
+        return new Result.Done();
+    }
+
+    @Override
+    public Result resultForMissingQueue(BatchContext batch) {
+        return new Result.Done();
+    }
+}

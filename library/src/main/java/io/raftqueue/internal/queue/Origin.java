@@ -1,0 +1,45 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.text.Name;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history of a message that was moved to a dead-letter queue. It is stored in a reserved header, as the four
+ * components separated by spaces.
+ *
+ * @param queue the queue that it was first sent to
+ * @param id its id there
+ * @param deliveries its delivery count over all earlier queues
+ * @param source the queue that it was last moved from
+ */
+public record Origin(String queue, long id, long deliveries, String source) {
+    public static final String HEADER = ":origin";
+
+    /** The reserved header with the last error of a moved message. */
+    public static final String ERROR_HEADER = ":error";
+
+    /** Returns the origin in these headers, or null if they have no valid one. */
+    public static @Nullable Origin of(Map<String, String> headers) {
+        String header = headers.get(HEADER);
+        String[] parts = header == null ? new String[0] : header.split(" ", -1);
+        boolean valid = parts.length == 4
+                && Name.isValid(parts[0])
+                && parts[1].matches("[0-9]{1,18}")
+                && parts[2].matches("[0-9]{1,17}")
+                && Name.isValid(parts[3]);
+        return valid ? new Origin(parts[0], Long.parseLong(parts[1]), Long.parseLong(parts[2]), parts[3]) : null;
+    }
+
+    /** Returns the origin of a message with these headers after it is moved from {@code source}. */
+    static Origin afterMove(Map<String, String> headers, String source, long id, int deliveries) {
+        Origin earlier = of(headers);
+        return earlier == null
+                ? new Origin(source, id, deliveries, source)
+                : new Origin(earlier.queue, earlier.id, earlier.deliveries + deliveries, source);
+    }
+
+    String header() {
+        return queue + " " + id + " " + deliveries + " " + source;
+    }
+}

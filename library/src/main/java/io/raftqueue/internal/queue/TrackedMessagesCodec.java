@@ -1,0 +1,260 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.text.ConsumerName;
+import io.raftqueue.internal.wire.WireReader;
+import io.raftqueue.internal.wire.WireWriter;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** The snapshot format of {@link TrackedMessages}. Each message has flags that say which of its fields follow. */
+final class TrackedMessagesCodec {
+    private static final int STATE_COUNT = StoredState.values().length;
+
+    // Flags combined with the state number in a snapshot.
+    private static final int SECONDARY_BODY = 8;
+    private static final int DELIVERED = 16;
+    private static final int ERROR = 32;
+    private static final int PURGED = 64;
+    private static final int REDELIVERED = 128;
+    private static final int FENCED = 256;
+    private static final int EXPIRES = 512;
+    private static final int GROUPED = 1_024;
+    private static final int OWN_TIME_TO_LIVE = 2_048;
+    // From level 7 on.
+    private static final int DIED_AT = 4_096;
+    private static final int CONSUMER = 8_192;
+    private static final int PRIORITY = 1 << 14;
+    private static final int NAMED = 1 << 15;
+    private static final int LOST_NAME = 1 << 16;
+    private static final int FIRST_DELIVERY = 1 << 17;
+
+    private TrackedMessagesCodec() {}
+
+    static void write(TrackedMessages messages, WireWriter out, long queueUid, int level) {
+        var holders = new TreeSet<UUID>();
+        var consumers = new TreeSet<String>();
+        messages.inOrder().forEach(message -> {
+            if (message.holder != null) {
+                holders.add(message.holder);
+            }
+            if (message.consumer != null) {
+                consumers.add(message.consumer);
+            }
+        });
+        out.putVarint(holders.size());
+        holders.forEach(out::putUuid);
+        List<UUID> numbered = List.copyOf(holders);
+        if (level >= CommandCodec.LEVEL_7) {
+            out.putVarint(consumers.size());
+            consumers.forEach(out::putString);
+        }
+        List<String> numberedConsumers = List.copyOf(consumers);
+        out.putVarint(messages.size());
+        TrackedMessage previous = new TrackedMessage(0, 0, 0, 0, 0);
+        for (TrackedMessage message : messages.inOrder()) {
+            boolean inPlace = message.bodyQueue == queueUid;
+            boolean hasDiedAt = message.state.isDead() && message.until > 0;
+            out.putVarint(message.id - previous.id - 1);
+            out.putVarint(message.state.number()
+                    | (inPlace ? 0 : SECONDARY_BODY)
+                    | (message.entry == 0 ? 0 : DELIVERED)
+                    | (message.errorBody == 0 ? 0 : ERROR)
+                    | (message.purged ? PURGED : 0)
+                    | (message.redelivered ? REDELIVERED : 0)
+                    | (message.fenced ? FENCED : 0)
+                    | (message.expires > 0 ? EXPIRES : 0)
+                    | (message.group != 0 ? GROUPED : 0)
+                    | (message.timeToLive >= 0 ? OWN_TIME_TO_LIVE : 0)
+                    | (hasDiedAt ? DIED_AT : 0)
+                    | (message.consumer != null ? CONSUMER : 0)
+                    | (message.priority > 0 ? PRIORITY : 0)
+                    | (message.name() != null ? NAMED : 0)
+                    | (message.hasLostName() ? LOST_NAME : 0)
+                    | (message.firstDeliveredAtMillis() > 0 ? FIRST_DELIVERY : 0));
+            if (!inPlace) {
+                out.putVarint(message.body);
+            }
+            out.putVarint(message.bytes);
+            out.putSigned(message.sentAtMillis - previous.sentAtMillis);
+            if (message.entry > 0) {
+                out.putVarint(message.entry);
+                out.putVarint(message.deliveries);
+                out.putVarint(Collections.binarySearch(numbered, Objects.requireNonNull(message.holder)));
+            }
+            if (message.errorBody > 0) {
+                out.putVarint(message.errorBody);
+                out.putVarint(message.errorBytes);
+            }
+            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED || hasDiedAt) {
+                out.putVarint(message.until);
+            }
+            if (message.expires > 0) {
+                out.putVarint(message.expires);
+            }
+            if (message.group != 0) {
+                out.putLong(message.group);
+            }
+            if (message.timeToLive >= 0) {
+                out.putVarint(message.timeToLive);
+            }
+            if (message.consumer != null) {
+                out.putVarint(Collections.binarySearch(numberedConsumers, message.consumer));
+            }
+            writeScheduling(message, out);
+            previous = message;
+        }
+    }
+
+    private static void writeScheduling(TrackedMessage message, WireWriter out) {
+        if (message.priority > 0) {
+            out.putByte(message.priority);
+        }
+        UUID name = message.name();
+        if (name != null) {
+            out.putUuid(name);
+        }
+        if (message.firstDeliveredAtMillis() > 0) {
+            out.putVarint(message.firstDeliveredAtMillis());
+        }
+    }
+
+    private static void readScheduling(WireReader in, int flags, TrackedMessage message, NameIndex names) {
+        if ((flags & GROUPED) != 0 && (flags & (PRIORITY | NAMED)) != 0) {
+            throw in.malformed("a priority or name in a group");
+        }
+        if ((flags & PRIORITY) != 0) {
+            message.priority = (byte) in.getVarint(1, MessageBody.MAX_PRIORITY, "priority");
+        }
+        if ((flags & LOST_NAME) != 0) {
+            message.loseName();
+        }
+        if ((flags & NAMED) != 0) {
+            UUID name = in.getUuid();
+            boolean allowed = message.state.isDead()
+                    || (message.hasLostName() ? message.state == StoredState.LEASED : names.holder(name) == null);
+            if (!allowed) {
+                throw in.malformed("two messages with the same name");
+            }
+            message.setName(name);
+        }
+        if ((flags & FIRST_DELIVERY) != 0) {
+            message.setFirstDeliveredAt(in.getVarint(1, Long.MAX_VALUE, "time of the first delivery"));
+        }
+    }
+
+    /**
+     * @param endId an exclusive upper bound on the ids
+     * @param bodies the queue's bodies
+     */
+    static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies, int level) {
+        SecondaryBodies secondary = bodies.secondary;
+        TrackedMessages messages = new TrackedMessages();
+        List<UUID> holders = readHolders(in);
+        var used = new TreeSet<UUID>();
+        boolean level7 = level >= CommandCodec.LEVEL_7;
+        List<String> consumers = level7 ? readConsumers(in) : List.of();
+        var usedConsumers = new TreeSet<String>();
+        int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
+        long previousId = 0;
+        long previousSentAt = 0;
+        for (int i = 0; i < count; i++) {
+            if (previousId >= endId - 1) {
+                throw in.malformed("more tracked messages than were sent");
+            }
+            long id = previousId + 1 + in.getVarint(0, endId - 2 - previousId, "distance of an id");
+            int flags =
+                    (int) in.getVarint(0, 2 * (level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE) - 1, "state of a message");
+            if ((flags & 7) >= STATE_COUNT) {
+                throw in.malformed("a message in state " + (flags & 7));
+            }
+            boolean inPlace = (flags & SECONDARY_BODY) == 0;
+            long body = inPlace ? bodies.number(id) : secondary.readBody(in);
+            long bytes = in.getVarint(0, Long.MAX_VALUE - messages.liveBytes(), "bytes of a message");
+            previousSentAt += in.getSigned();
+            TrackedMessage message =
+                    new TrackedMessage(id, inPlace ? queueUid : secondary.uid(), body, bytes, previousSentAt);
+            if ((flags & DELIVERED) != 0) {
+                message.entry = in.getVarint(1, Long.MAX_VALUE, "entry of a delivery");
+                message.deliveries = (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries");
+                message.holder = holders.get((int) in.getVarint(0, holders.size() - 1L, "holder"));
+                used.add(message.holder);
+            }
+            if ((flags & ERROR) != 0) {
+                message.errorBody = secondary.readBody(in);
+                message.errorBytes = (int) in.getVarint(0, Integer.MAX_VALUE, "bytes of an error");
+            }
+            message.purged = (flags & PURGED) != 0;
+            message.redelivered = (flags & REDELIVERED) != 0;
+            message.fenced = (flags & FENCED) != 0;
+            message.state = StoredState.of(flags & 7);
+            if (message.state == StoredState.LEASED || message.state == StoredState.DELAYED) {
+                message.until = in.getVarint(1, Long.MAX_VALUE, "end of a lease or delay");
+            }
+            if ((flags & DIED_AT) != 0) {
+                if (!message.state.isDead()) {
+                    throw in.malformed("a dead-letter time in state " + message.state);
+                }
+                message.until = in.getVarint(1, Long.MAX_VALUE, "dead-letter time");
+            }
+            if ((flags & EXPIRES) != 0) {
+                message.expires = in.getVarint(1, Long.MAX_VALUE, "expiry time");
+            }
+            if ((flags & GROUPED) != 0) {
+                message.group = in.getLong();
+                if (message.group == 0) {
+                    throw in.malformed("a group without a hash");
+                }
+            }
+            if ((flags & OWN_TIME_TO_LIVE) != 0) {
+                message.timeToLive = in.getVarint(0, Setting.TIME_TO_LIVE.max(), "time to live");
+            }
+            if ((flags & CONSUMER) != 0) {
+                if (consumers.isEmpty()) {
+                    throw in.malformed("a consumer without a name");
+                }
+                message.consumer = consumers.get((int) in.getVarint(0, consumers.size() - 1L, "consumer"));
+                usedConsumers.add(message.consumer);
+            }
+            readScheduling(in, flags, message, messages.names);
+            messages.add(message);
+            previousId = id;
+        }
+        if (used.size() < holders.size()) {
+            throw in.malformed("a member without a lease");
+        }
+        if (usedConsumers.size() < consumers.size()) {
+            throw in.malformed("a consumer without a lease");
+        }
+        return messages;
+    }
+
+    private static List<UUID> readHolders(WireReader in) {
+        int count = in.getCount(0, Integer.MAX_VALUE, 16, "number of members with leases");
+        var holders = new ArrayList<UUID>(count);
+        for (int i = 0; i < count; i++) {
+            UUID holder = in.getUuid();
+            if (i > 0 && holder.compareTo(holders.get(i - 1)) <= 0) {
+                throw in.malformed("member " + holder + " out of order");
+            }
+            holders.add(holder);
+        }
+        return holders;
+    }
+
+    private static List<String> readConsumers(WireReader in) {
+        int count = in.getCount(0, Integer.MAX_VALUE, 2, "number of consumers");
+        var consumers = new ArrayList<String>(count);
+        for (int i = 0; i < count; i++) {
+            String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
+            if (!ConsumerName.isValid(name) || (i > 0 && name.compareTo(consumers.get(i - 1)) <= 0)) {
+                throw in.malformed("consumer name '" + name + "' not allowed here");
+            }
+            consumers.add(name);
+        }
+        return consumers;
+    }
+}

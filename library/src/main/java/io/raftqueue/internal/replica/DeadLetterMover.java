@@ -1,0 +1,64 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.MoveDeadLetters;
+import io.raftqueue.internal.queue.StoredMessage;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the leader move dead letters to their dead-letter queues, one command at a time. A move that is lost in a
+ * failover is found again by the next leader. Owned by the Raft thread.
+ */
+final class DeadLetterMover {
+    /** Dead letters within this interval share one entry. */
+    private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    private static final int MAX_MESSAGES = 1_000;
+    private static final long MAX_BYTES = 1 << 20;
+
+    private final ReplicaCore core;
+    private final OwnCommand moving;
+    private String lastQueue = "";
+    private long checkedAt;
+
+    DeadLetterMover(ReplicaCore core) {
+        this.core = core;
+        this.moving = new OwnCommand(core);
+    }
+
+    /** Called on a leader that is ready. */
+    void tick(long now) {
+        if (!moving.isDone() || now - checkedAt < INTERVAL_NANOS) {
+            return;
+        }
+        checkedAt = now;
+        MoveDeadLetters.Candidates found = core.state().findMovableDeadLetters(lastQueue, MAX_MESSAGES);
+        if (found != null && !core.disk.stats().belowWatermark()) { // a move writes the bodies again
+            lastQueue = found.queue();
+            moving.prepareAndSubmit(() -> read(found));
+        }
+    }
+
+    private @Nullable Command read(MoveDeadLetters.Candidates found) {
+        List<Rewritten> moved = new ArrayList<>();
+        long bytes = 0;
+        for (StoredMessage message : found.messages()) {
+            byte[] body = core.log.body(message.bodyQueue(), message.body());
+            byte[] error = message.errorQueue() == 0 ? null : core.log.body(message.errorQueue(), message.errorBody());
+            if (body == null || (error == null && message.errorQueue() != 0) || bytes >= MAX_BYTES) {
+                break; // if it changed meanwhile, the next round sees its new state
+            }
+            String text =
+                    error == null ? null : new String(MessageCodec.decode(error).payload(), StandardCharsets.UTF_8);
+            moved.add(found.prepare(message, MessageCodec.decode(body), text));
+            bytes += body.length + (error == null ? 0 : error.length);
+        }
+        return moved.isEmpty() ? null : new MoveDeadLetters(found.queue(), found.queueUid(), found.target(), moved);
+    }
+}
