@@ -93,6 +93,7 @@
     <guava.version>33.5.0-jre</guava.version>
     <jazzer.version>0.24.0</jazzer.version>
     <snakeyaml.version>2.6</snakeyaml.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <playwright.version>1.64.0</playwright.version>
     <amqp-client.version>5.38.0</amqp-client.version>
     <axe.version>4.11.3</axe.version>
@@ -234,6 +235,16 @@
         <groupId>com.deque.html.axe-core</groupId>
         <artifactId>playwright</artifactId>
         <version>${axe.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sqs</artifactId>
+        <version>${aws-sdk.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -159,6 +159,31 @@
           <artifactId>jazzer</artifactId>
           <scope>test</scope>
         </dependency>
+        <!-- Amazon's SDK tests the SQS protocol, with the lightest of its HTTP clients. -->
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>sqs</artifactId>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>apache5-client</artifactId>
+            </exclusion>
+            <exclusion>
+              <groupId>software.amazon.awssdk</groupId>
+              <artifactId>netty-nio-client</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>software.amazon.awssdk</groupId>
+          <artifactId>url-connection-client</artifactId>
+          <scope>test</scope>
+        </dependency>
         <!-- Drives the installed Chromium in the web UI tests. Its 200 MB driver comes with the profile "browser" only. -->
         <dependency>
           <groupId>com.microsoft.playwright</groupId>

@@ -7,6 +7,7 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
 import io.raftqueue.internal.http.server.Limits;
 import io.raftqueue.internal.http.server.UndertowServer;
+import io.raftqueue.internal.http.sqs.SqsApi;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
@@ -197,6 +198,6 @@ public final class HttpAdapterBuilder {
                 tuning.apply(limits),
                 names == null ? Set.of() : names,
                 new AccessControl(clients, tlsOverridden == null ? nodeTls : serverTls, serverTls != null),
-                List.of(new RestApi(node))));
+                List.of(new RestApi(node), new SqsApi(node))));
     }
 }

@@ -1,6 +1,7 @@
 package io.raftqueue.fuzz;
 
 import io.raftqueue.internal.consensus.ConsensusFuzzTargets;
+import io.raftqueue.internal.http.sqs.SqsFuzzTargets;
 import io.raftqueue.internal.log.DirectoryFuzzTargets;
 import io.raftqueue.internal.log.LogFuzzTargets;
 import io.raftqueue.internal.log.NodeFuzzTargets;
@@ -41,6 +42,7 @@ final class FuzzTargets {
         return List.of(
                 new Group(messages, 10_000),
                 new Group(NodeFuzzTargets.all(), 5_000),
+                new Group(SqsFuzzTargets.all(), 2_000),
                 new Group(LogFuzzTargets.all(), 500),
                 new Group(DirectoryFuzzTargets.all(), 0));
     }

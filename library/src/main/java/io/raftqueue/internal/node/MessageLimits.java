@@ -6,7 +6,6 @@ import io.raftqueue.internal.queue.MessageBody;
 
 /** Checks new messages for one queue against the size limits of this node or client. */
 final class MessageLimits {
-    private static final int MAX_METADATA_LENGTH = 64 << 10;
     private static final int MAX_BATCH_MESSAGES = 100_000;
 
     private final String queue;
@@ -29,14 +28,11 @@ final class MessageLimits {
                             + " bytes, more than the limit of " + maxMessageBytes
                             + " (maxMessageBytes); it was not sent: send a reference, or raise the limit");
         }
-        long metadataLength = message.contentType().length();
-        for (var header : message.headers().entrySet()) {
-            metadataLength += header.getKey().length() + header.getValue().length();
-        }
-        if (metadataLength > MAX_METADATA_LENGTH) {
+        long metadataLength = message.metadataLength();
+        if (metadataLength > MessageBody.MAX_METADATA_LENGTH) {
             throw new MessageTooLargeException("the headers and content type of "
                     + Payloads.describe(number, "the message") + " for queue " + queue + " have " + metadataLength
-                    + " characters, more than the limit of " + MAX_METADATA_LENGTH + "; it was not sent");
+                    + " characters, more than the limit of " + MessageBody.MAX_METADATA_LENGTH + "; it was not sent");
         }
     }
 

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * needs no copy. Use {@link #size} for its length, and do not retain it.
  */
 public final class MessageBody {
+    /** The limit for the {@link #metadataLength} of a new message. */
+    public static final int MAX_METADATA_LENGTH = 64 << 10;
+
     private final byte[] bytes;
     private final int offset;
     private final int size;
@@ -76,6 +79,15 @@ public final class MessageBody {
     /** Returns the headers, sorted by name. */
     public Map<String, String> headers() {
         return headers;
+    }
+
+    /** Returns the number of characters in the content type and the headers. */
+    public long metadataLength() {
+        long length = contentType.length();
+        for (Map.Entry<String, String> header : headers.entrySet()) {
+            length += header.getKey().length() + header.getValue().length();
+        }
+        return length;
     }
 
     /** Returns the wall clock time of the member that accepted the send. It is informational only. */

@@ -1,0 +1,124 @@
+package io.raftqueue.internal.http.sqs;
+
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.spi.RawQueues.Settled;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The actions that take receipt handles: deleting messages and changing their visibility. */
+final class ReceiptActions {
+    private record Visibility(String receipt, Duration timeout) {
+        static Visibility of(Struct entry) {
+            String receipt = receiptOf(entry);
+            int seconds = entry.number(Field.VISIBILITY_TIMEOUT, 0, QueueAttribute.MAX_VISIBILITY_SECONDS, -1);
+            if (seconds < 0) {
+                throw Struct.missing(Field.VISIBILITY_TIMEOUT);
+            }
+            return new Visibility(receipt, Duration.ofSeconds(seconds));
+        }
+    }
+
+    private ReceiptActions() {}
+
+    static CompletableFuture<Response> delete(SqsRequest request) {
+        String name = request.queue();
+        List<String> receipt = List.of(receiptOf(request.parameters()));
+        return request.withQueue(
+                name,
+                queue -> request.respond(
+                        request.queues().ack(name, receipt), results -> emptyResult(deleteError(results.get(0)))));
+    }
+
+    static CompletableFuture<Response> deleteBatch(SqsRequest request) {
+        return request.withQueue(request.queue(), queue -> {
+            var batch = new Batch(request.parameters());
+            List<Batch.Entry<String>> valid = batch.parse(ReceiptActions::receiptOf);
+            List<String> receipts = valid.stream().map(Batch.Entry::value).toList();
+            CompletableFuture<List<Settled>> acked = receipts.isEmpty()
+                    ? CompletableFuture.completedFuture(List.of())
+                    : request.queues().ack(queue.name(), receipts);
+            return request.respond(acked, results -> {
+                for (int i = 0; i < valid.size(); i++) {
+                    report(batch, valid.get(i).id(), deleteError(results.get(i)));
+                }
+                return batch.result();
+            });
+        });
+    }
+
+    static CompletableFuture<Response> changeVisibility(SqsRequest request) {
+        String name = request.queue();
+        Visibility change = Visibility.of(request.parameters());
+        return request.withQueue(
+                name,
+                queue -> request.respond(
+                        request.queues().setLease(name, List.of(change.receipt()), change.timeout()),
+                        results -> emptyResult(visibilityError(results.get(0)))));
+    }
+
+    /** Takes one command for each distinct timeout, which is usually one. */
+    static CompletableFuture<Response> changeVisibilityBatch(SqsRequest request) {
+        return request.withQueue(request.queue(), queue -> {
+            var batch = new Batch(request.parameters());
+            Map<Duration, List<Batch.Entry<Visibility>>> byTimeout = new LinkedHashMap<>();
+            for (Batch.Entry<Visibility> entry : batch.parse(Visibility::of)) {
+                byTimeout
+                        .computeIfAbsent(entry.value().timeout(), unused -> new ArrayList<>())
+                        .add(entry);
+            }
+            CompletableFuture<Batch> all = CompletableFuture.completedFuture(batch);
+            for (var group : byTimeout.entrySet()) {
+                List<Batch.Entry<Visibility>> entries = group.getValue();
+                List<String> receipts =
+                        entries.stream().map(entry -> entry.value().receipt()).toList();
+                all = all.thenCombine(
+                        request.queues().setLease(queue.name(), receipts, group.getKey()), (same, results) -> {
+                            for (int i = 0; i < entries.size(); i++) {
+                                report(same, entries.get(i).id(), visibilityError(results.get(i)));
+                            }
+                            return same;
+                        });
+            }
+            return request.respond(all, Batch::result);
+        });
+    }
+
+    private static String receiptOf(Struct entry) {
+        return entry.required(Field.RECEIPT_HANDLE);
+    }
+
+    /** Deleting with a stale receipt succeeds and changes nothing, so that a delete can be repeated. */
+    private static @Nullable SqsException deleteError(Settled result) {
+        return result == Settled.INVALID
+                ? SqsError.RECEIPT_HANDLE_IS_INVALID.exception(
+                        "this is not a receipt handle of this cluster: pass it exactly as ReceiveMessage returned it")
+                : null;
+    }
+
+    private static @Nullable SqsException visibilityError(Settled result) {
+        return result == Settled.STALE
+                ? SqsError.INVALID_PARAMETER_VALUE.exception("the receipt handle has expired: the message was received "
+                        + "again, dead-lettered or deleted in the meantime, or it belongs to another queue")
+                : deleteError(result);
+    }
+
+    private static Struct emptyResult(@Nullable SqsException error) {
+        if (error != null) {
+            throw error;
+        }
+        return new Struct();
+    }
+
+    private static void report(Batch batch, String id, @Nullable SqsException error) {
+        if (error == null) {
+            batch.succeed(id, new Struct());
+        } else {
+            batch.fail(id, error);
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.raftqueue.internal.http.sqs;
+
+import io.raftqueue.internal.access.AccessKey;
+import io.raftqueue.internal.access.AccessList;
+import io.raftqueue.internal.access.Client;
+import io.raftqueue.internal.http.Problem;
+import io.raftqueue.internal.http.auth.AuthContext;
+import io.raftqueue.internal.http.auth.RequestSignature;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Verifies the AWS Signature Version 4 of one request. The secret is the token that the {@link AccessKey} carries. */
+final class SignatureV4 implements RequestSignature {
+    private static final Duration MAX_SKEW = Duration.ofMinutes(15);
+    private static final DateTimeFormatter TIMESTAMP =
+            DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final Pattern SPACES = Pattern.compile("[ \t]+");
+    private static final String REMEDY = ": \"queue token NAME ROLES --sqs\" on a node creates credentials";
+
+    private @Nullable Authorization authorization;
+    private String timestamp = "";
+    private String secret = "";
+    private @Nullable SqsException failure;
+
+    @Override
+    public @Nullable Client identify(AuthContext call, AccessList list) {
+        try {
+            Authorization parsed = parse(call);
+            timestamp = checkedTimestamp(call, parsed);
+            String token = list.tokenOf(parsed.accessKey());
+            if (token == null) {
+                throw SqsError.INVALID_CLIENT_TOKEN_ID.exception(
+                        "the access key ID matches no token in the access file of this node" + REMEDY);
+            }
+            authorization = parsed;
+            secret = token;
+            return list.client(token);
+        } catch (SqsException e) {
+            failure = e;
+            return null;
+        }
+    }
+
+    private static Authorization parse(AuthContext call) {
+        String header = call.header("Authorization");
+        if (header == null || !header.startsWith(Authorization.ALGORITHM)) {
+            throw unsigned();
+        }
+        Authorization parsed = Authorization.parse(header);
+        if (parsed == null) {
+            throw mismatch("the Authorization header must have Credential, SignedHeaders and Signature");
+        } else if (!parsed.service().equals("sqs")) {
+            throw mismatch("the credential must be scoped to the service sqs");
+        } else if (!parsed.signedHeaders().contains("host")) {
+            throw mismatch("the Host header must be signed");
+        } else if (parsed.signedHeaders().stream().distinct().count()
+                        < parsed.signedHeaders().size()
+                || !parsed.signedHeaders().stream().allMatch(name -> name.equals(name.toLowerCase(Locale.ROOT)))) {
+            // Repeating a long header would make the text to hash far longer than the request.
+            throw mismatch("SignedHeaders must name each header once, in lower case");
+        } else if (call.header(SqsApi.TARGET) != null && !parsed.signedHeaders().contains("x-amz-target")) {
+            throw mismatch("the " + SqsApi.TARGET + " header must be signed, because it names the action");
+        }
+        return parsed;
+    }
+
+    private static String checkedTimestamp(AuthContext call, Authorization parsed) {
+        String text = String.valueOf(call.header("X-Amz-Date"));
+        Instant signedAt;
+        try {
+            signedAt = TIMESTAMP.parse(text, Instant::from);
+        } catch (DateTimeParseException e) {
+            throw mismatch("the request needs an X-Amz-Date header such as 20260131T120000Z");
+        }
+        if (!text.startsWith(parsed.date() + "T")) {
+            throw mismatch("the date of the credential is not that of X-Amz-Date");
+        }
+        Instant now = Instant.now();
+        if (Duration.between(signedAt, now).abs().compareTo(MAX_SKEW) > 0) {
+            throw SqsError.REQUEST_EXPIRED.exception("the request was signed at " + signedAt + ", more than "
+                    + MAX_SKEW.toMinutes() + " minutes from this node's time, " + now + ": check both clocks");
+        }
+        return text;
+    }
+
+    @Override
+    public boolean covers(AuthContext call, byte[] body) {
+        Authorization signed = authorization;
+        if (signed == null) {
+            return false;
+        }
+        byte[] key = utf8("AWS4" + secret);
+        for (String part : List.of(signed.date(), signed.region(), signed.service(), Authorization.TERMINATOR)) {
+            key = AccessKey.hmac(key, part);
+        }
+        String toSign = String.join(
+                "\n",
+                Authorization.ALGORITHM,
+                timestamp,
+                signed.scope(),
+                Digests.sha256Hex(utf8(canonicalRequest(call, signed.signedHeaders(), body))));
+        String expected = HexFormat.of().formatHex(AccessKey.hmac(key, toSign));
+        if (MessageDigest.isEqual(utf8(expected), utf8(signed.signature()))) {
+            return true;
+        }
+        failure = mismatch("the signature does not match the request: check the secret access key, and that no proxy "
+                + "changes the Host header, the path or the body");
+        return false;
+    }
+
+    /** The body is always hashed here: a hash that the client declares in a header proves nothing. */
+    private static String canonicalRequest(AuthContext call, List<String> signedHeaders, byte[] body) {
+        var text = new StringBuilder("POST\n");
+        text.append(call.rawPath().replace("%", "%25")).append('\n');
+        text.append(canonicalQuery(call.rawQuery())).append('\n');
+        for (String name : signedHeaders) {
+            text.append(name).append(':');
+            String separator = "";
+            for (String value : call.headers(name)) {
+                text.append(separator).append(SPACES.matcher(value.strip()).replaceAll(" "));
+                separator = ",";
+            }
+            text.append('\n');
+        }
+        text.append('\n').append(String.join(";", signedHeaders)).append('\n');
+        return text.append(Digests.sha256Hex(body)).toString();
+    }
+
+    private static String canonicalQuery(String query) {
+        return query.isEmpty()
+                ? ""
+                : Stream.of(query.split("&", -1))
+                        .map(pair -> pair.contains("=") ? pair : pair + "=")
+                        .sorted(Comparator.comparing(pair -> pair.replace('=', '\0')))
+                        .collect(Collectors.joining("&"));
+    }
+
+    @Override
+    public Problem.Rejection rejection() {
+        return Problem.NOT_ALLOWED.reject(failure == null ? "the token was revoked" : failure.detail());
+    }
+
+    /** Returns the error for a request that was not allowed: what is wrong with its signature, if anything is. */
+    SqsError error() {
+        return failure == null ? SqsError.ACCESS_DENIED : failure.error;
+    }
+
+    static SqsException unsigned() {
+        return SqsError.MISSING_AUTHENTICATION_TOKEN.exception(
+                "the request has no Authorization header with Signature Version 4" + REMEDY);
+    }
+
+    private static SqsException mismatch(String message) {
+        return SqsError.SIGNATURE_DOES_NOT_MATCH.exception(message);
+    }
+
+    private static byte[] utf8(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+}

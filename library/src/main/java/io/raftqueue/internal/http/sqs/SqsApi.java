@@ -1,0 +1,63 @@
+package io.raftqueue.internal.http.sqs;
+
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.server.Protocol;
+import io.raftqueue.internal.http.server.Route;
+import io.raftqueue.internal.http.server.Routes;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The SQS protocol of a node. It recognizes its requests among those that the REST API has no route for. */
+public record SqsApi(RaftNode node) implements Protocol {
+    static final String TARGET = "X-Amz-Target";
+
+    private static final String TARGET_PREFIX = "AmazonSQS.";
+    private static final String FORM = "application/x-www-form-urlencoded";
+
+    /** A message of 1 MiB can take six times as much once it is escaped. */
+    private static final int BODY_BYTES = 8 << 20;
+
+    @Override
+    public void install(Context server) {
+        RawQueues queues = NodeInternals.of(node).rawQueues();
+        if (queues != null) {
+            server.routes()
+                    .add((method, path, header) -> method.equals("POST") ? match(server, queues, path, header) : null);
+        }
+    }
+
+    private static @Nullable Route match(
+            Context server, RawQueues queues, List<String> path, Function<String, @Nullable String> header) {
+        if (!Identifiers.isSqsPath(path)) {
+            return null;
+        }
+        String target = header.apply(TARGET);
+        if (target != null && target.startsWith(TARGET_PREFIX)) {
+            return SqsExchange.json(server, queues, target.substring(TARGET_PREFIX.length()))
+                    .route(BODY_BYTES);
+        }
+        if (!startsWith(header.apply("Content-Type"), FORM)) {
+            return null;
+        }
+        if (startsWith(header.apply("Authorization"), Authorization.ALGORITHM)) {
+            return SqsExchange.signedForm(server, queues).route(BODY_BYTES);
+        }
+        // Only its body tells whether an unsigned form is SQS, and the server reads little from unknown clients.
+        return !server.accessControl().hasAccessFile() || isSmall(header.apply("Content-Length"))
+                ? SqsExchange.unsignedForm(server, queues).route(server.routes().bodyLimit())
+                : null;
+    }
+
+    private static boolean startsWith(@Nullable String value, String prefix) {
+        return value != null && value.regionMatches(true, 0, prefix, 0, prefix.length());
+    }
+
+    private static boolean isSmall(@Nullable String length) {
+        return length != null
+                && length.matches("[0-9]{1,9}")
+                && Integer.parseInt(length) <= Routes.UNAUTHENTICATED_BODY_BYTES;
+    }
+}

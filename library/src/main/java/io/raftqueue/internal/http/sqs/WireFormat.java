@@ -1,0 +1,12 @@
+package io.raftqueue.internal.http.sqs;
+
+import io.raftqueue.internal.http.ResponseBuffer;
+
+/** One of the two encodings of SQS responses. */
+interface WireFormat {
+    String contentType();
+
+    void writeResult(Action action, Struct result, String requestId, ResponseBuffer out);
+
+    void writeError(SqsError error, String message, String requestId, ResponseBuffer out);
+}

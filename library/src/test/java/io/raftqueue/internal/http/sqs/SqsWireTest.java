@@ -1,0 +1,252 @@
+package io.raftqueue.internal.http.sqs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.RawHttp;
+import io.raftqueue.http.RawHttp.RawResponse;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.URLEncoder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The Query protocol, which the SDK for Java no longer speaks, and requests that no SDK makes. */
+class SqsWireTest {
+    private static final String FORM = "Content-Type: application/x-www-form-urlencoded; charset=utf-8";
+
+    private static SqsCluster cluster;
+
+    private final String name = "q-" + UUID.randomUUID();
+    private final String path = "/000000000000/" + name;
+
+    @BeforeAll
+    static void start() {
+        cluster = new SqsCluster(1, null);
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @BeforeEach
+    void createQueue() throws IOException {
+        assertThat(post("/", "Action=CreateQueue&QueueName=" + name, FORM).status())
+                .isEqualTo(200);
+    }
+
+    private static RawResponse post(String path, String body, String... headers) throws IOException {
+        return RawHttp.once(cluster.address(1), "POST " + path + " HTTP/1.1", List.of(headers), body.getBytes(UTF_8));
+    }
+
+    private RawResponse query(String form) throws IOException {
+        return post(path, form, FORM);
+    }
+
+    private RawResponse json(String action, String body, String... headers) throws IOException {
+        var all = new ArrayList<>(List.of(headers));
+        all.add("X-Amz-Target: AmazonSQS." + action);
+        return post(path, body, all.toArray(String[]::new));
+    }
+
+    private static String xpath(RawResponse response, String expression) throws Exception {
+        return XPathFactory.newInstance()
+                .newXPath()
+                .evaluate(
+                        expression,
+                        DocumentBuilderFactory.newInstance()
+                                .newDocumentBuilder()
+                                .parse(new ByteArrayInputStream(response.body())));
+    }
+
+    private long sent() {
+        return cluster.nodes.node(1).queueStats(name).sent();
+    }
+
+    @Test
+    void textInXmlStaysText() throws Exception {
+        String text = "</Body><a x='1'>&amp;]]><!--\r\n é+%";
+        String encoded = URLEncoder.encode(text, UTF_8);
+        RawResponse sent = query("Action=SendMessage&MessageBody=" + encoded + "&MessageAttribute.1.Name=k"
+                + "&MessageAttribute.1.Value.DataType=String&MessageAttribute.1.Value.StringValue=" + encoded);
+        query("Action=TagQueue&Tag.1.Key=" + encoded + "&Tag.1.Value=" + encoded);
+
+        RawResponse received = query("Action=ReceiveMessage&MessageAttributeName.1=All");
+        String message = "/ReceiveMessageResponse/ReceiveMessageResult/Message/";
+        assertThat(xpath(received, message + "Body")).isEqualTo(text);
+        assertThat(xpath(received, message + "MessageAttribute[Name='k']/Value/StringValue"))
+                .isEqualTo(text);
+        assertThat(xpath(received, message + "MD5OfMessageAttributes"))
+                .hasSize(32)
+                .isEqualTo(xpath(sent, "//SendMessageResult/MD5OfMessageAttributes"));
+        assertThat(xpath(query("Action=ListQueueTags"), "concat(//Tag/Key, //Tag/Value)"))
+                .isEqualTo(text + text);
+        assertThat(xpath(query("Action=GetQueueUrl&QueueName=%00%3Ca%3E"), "/ErrorResponse/Error/Message"))
+                .contains("\ufffd<a>");
+    }
+
+    @Test
+    void batchEntriesAreStoredInTheOrderOfTheirNumbers() throws Exception {
+        RawResponse sent =
+                query("Action=SendMessageBatch&E.10.Id=c&E.10.MessageBody=last&E.2.Id=b&E.2.MessageBody=first&E.1.Id=a"
+                        .replace("E.", "SendMessageBatchRequestEntry."));
+
+        assertThat(xpath(sent, "count(//SendMessageBatchResult/SendMessageBatchResultEntry)"))
+                .isEqualTo("2");
+        assertThat(xpath(sent, "//BatchResultErrorEntry[Id='a' and SenderFault='true']/Code"))
+                .isEqualTo("MissingParameter");
+        assertThat(xpath(query("Action=ReceiveMessage"), "//Body")).isEqualTo("first");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Action=Dance, InvalidAction",
+        "Action=SendMessage, MissingParameter",
+        "Action=SendMessage&MessageBody=%, InvalidParameterValue",
+        "Action=SendMessage&MessageBody=%C3, InvalidParameterValue",
+        "Action=SendMessage&MessageBody=%00, InvalidMessageContents",
+        "Action=SendMessage&MessageBody=a&MessageBody=b, InvalidParameterValue",
+        "Action=SendMessage&MessageBody=a&DelaySeconds=1.5, InvalidParameterValue",
+        "Action=SendMessage&MessageBody=a&MessageAttribute.1.Value.DataType=String, InvalidParameterValue",
+        "Action=SendMessage&MessageBody=a&QueueUrl=other, AWS.SimpleQueueService.NonExistentQueue"
+    })
+    void badFormGetsAnErrorAndStoresNothing(String form, String code) throws Exception {
+        RawResponse response = query(form);
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(xpath(response, "/ErrorResponse/Error[Type='Sender']/Code")).isEqualTo(code);
+        assertThat(response.head()).anyMatch(line -> line.startsWith("x-amzn-RequestId: "));
+        assertThat(sent()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "[]",
+                "{\"MessageBody\":\"a\"",
+                "{\"MessageBody\":\"a\"}{}",
+                "{\"MessageBody\":[\"a\"]}",
+                "{\"MessageBody\":\"\\ud800\"}",
+                "{\"MessageBody\":\"a\",\"MessageAttributes\":{\"k\":{\"DataType\":\"Binary\",\"BinaryValue\":\"?\"}}}"
+            })
+    void badJsonGetsAnErrorAndStoresNothing(String body) throws IOException {
+        RawResponse response = json("SendMessage", body);
+
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).startsWith("{\"__type\":\"com.amazonaws.sqs#");
+        assertThat(sent()).isZero();
+    }
+
+    @Test
+    void unknownFieldsAreIgnored() throws IOException {
+        assertThat(json("SendMessage", "{\"New\":[{\"MessageBody\":1}],\"DelaySeconds\":null,\"MessageBody\":\"a\"}")
+                        .status())
+                .isEqualTo(200);
+        assertThat(query("Version=2012-11-05&New.1.A=b&Action=SendMessage&MessageBody=a")
+                        .status())
+                .isEqualTo(200);
+    }
+
+    @Test
+    void queueUrlIsTheAddressThatTheClientUsed() throws IOException {
+        RawResponse response = json(
+                "GetQueueUrl",
+                "{\"QueueName\":\"" + name + "\"}",
+                "Host: queue.example:8443",
+                "X-Forwarded-Proto: https");
+
+        assertThat(response.text()).isEqualTo("{\"QueueUrl\":\"https://queue.example:8443" + path + "\"}");
+    }
+
+    @Test
+    void otherRequestsKeepTheirResponses() throws IOException {
+        for (String header : List.of(FORM, "Content-Type: application/json", "X-Amz-Target: Other.SendMessage")) {
+            assertThat(post("/", "hello=Action", header).text()).contains("urn:raftqueue:not-applied:method");
+            assertThat(post(path, "hello", header).text()).contains("urn:raftqueue:not-applied:not-found");
+        }
+        assertThat(post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM)
+                        .status())
+                .isEqualTo(201);
+        assertThat(RawHttp.once(cluster.address(1), "GET " + path + "?Action=PurgeQueue", null)
+                        .status())
+                .isEqualTo(404);
+    }
+
+    @Test
+    void pagesOfOtherSitesCannotSend() throws IOException {
+        String origin = "Origin: https://other.example";
+
+        assertThat(post(path, "Action=SendMessage&MessageBody=a", FORM, origin).status())
+                .isEqualTo(403);
+        assertThat(json("SendMessage", "{\"MessageBody\":\"a\"}", origin).text())
+                .contains("#AccessDenied");
+        assertThat(sent()).isZero();
+    }
+
+    private String longPoll() {
+        String body = "{\"WaitTimeSeconds\":20}";
+        return "POST " + path + " HTTP/1.1\r\nHost: localhost\r\nX-Amz-Target: AmazonSQS.ReceiveMessage\r\n"
+                + "Content-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    @Test
+    void clientThatHangsUpGetsNoMessage() throws IOException {
+        try (var client = new RawHttp(cluster.address(1))) {
+            client.write(longPoll());
+            client.socket.shutdownOutput();
+            assertThat(client.read().status()).isEqualTo(408);
+        }
+        json("SendMessage", "{\"MessageBody\":\"a\"}");
+
+        assertThat(json("ReceiveMessage", "{\"WaitTimeSeconds\":20,\"AttributeNames\":[\"All\"]}")
+                        .text())
+                .contains("\"ApproximateReceiveCount\":\"1\"");
+    }
+
+    @Test
+    void responseThatIsNotReadGivesItsMessagesBack() throws IOException {
+        json("SendMessage", "{\"MessageBody\":\"" + "\\\"".repeat(1 << 20) + "\"}");
+        try (var client = new RawHttp(cluster.address(1))) {
+            client.write(longPoll());
+            await().until(() -> cluster.nodes.node(1).queueStats(name).leased() == 1);
+        }
+
+        await().until(() -> cluster.nodes.node(1).queueStats(name).depth() == 1);
+        assertThat(json("ReceiveMessage", "{\"AttributeNames\":[\"All\"]}")
+                        .text()
+                        .replace("\\\"", ""))
+                .contains("\"ApproximateReceiveCount\":\"1\"");
+    }
+
+    @Test
+    void shutdownEndsALongPollWithAnEmptyResult() throws IOException {
+        HttpAdapter closing = HttpAdapter.builder(cluster.nodes.node(1))
+                .address("localhost:0")
+                .start();
+        try (closing;
+                var client = new RawHttp(closing.address())) {
+            String request = longPoll().replace("\r\n\r\n", "\r\nExpect: 100-continue\r\n\r\n");
+            client.write(request.substring(0, request.indexOf('{')));
+            assertThat(client.read(true).status()).isEqualTo(100); // the server has admitted the request
+            client.write(request.substring(request.indexOf('{')));
+
+            closing.close();
+
+            assertThat(client.read().text()).isEqualTo("{}");
+        }
+    }
+}
