@@ -30,6 +30,7 @@
 
   <modules>
     <module>library</module>
+    <module>library/spring-boot-starter</module>
     <module>examples</module>
     <module>examples/spring-boot</module>
     <module>server-launcher</module>

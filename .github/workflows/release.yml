@@ -1,4 +1,5 @@
-# A tag such as v0.3.0 publishes the library on Maven Central, queue.jar with its checksum as a release here, and an image.
+# A tag such as v0.3.0 publishes the library and its Spring Boot starter on Maven Central, queue.jar with its checksum as a
+# release here, and an image.
 #
 # It needs an environment "release" with the secrets CENTRAL_USERNAME and CENTRAL_PASSWORD (a user token of central.sonatype.com),
 # GPG_PRIVATE_KEY and GPG_PASSPHRASE. The library then waits at central.sonatype.com until somebody publishes it there.
@@ -35,7 +36,7 @@ jobs:
       - name: Compare the tag with the version
         run: grep -q "<version>${GITHUB_REF_NAME#v}</version>" pom.xml
       - name: Upload to Maven Central
-        run: mvn -B -ntp -Prelease -DskipTests -pl library -am deploy
+        run: mvn -B -ntp -Prelease -DskipTests -pl library,library/spring-boot-starter -am deploy
         env:
           CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
           CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}

@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.5.16</version>
+    <version>4.2.0</version>
     <relativePath/>
   </parent>
 
@@ -22,17 +22,23 @@
     <maven.install.skip>true</maven.install.skip>
     <!-- C2 costs a short test more than it gains. -->
     <argLine>-XX:TieredStopAtLevel=1</argLine>
+    <!-- The crash test; -Dgroups=campaign runs it. -->
+    <excludedGroups>campaign</excludedGroups>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.raftqueue</groupId>
-      <artifactId>raftqueue</artifactId>
+      <artifactId>raftqueue-spring-boot-starter</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-web</artifactId>
+      <artifactId>spring-boot-starter-webmvc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-jdbc</artifactId>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -41,6 +47,16 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.h2database</groupId>
+      <artifactId>h2</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
       <scope>runtime</scope>
     </dependency>
   </dependencies>
@@ -87,7 +103,7 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- Free ports and certificates. -->
+          <!-- Free ports and a PostgreSQL server. -->
           <groupId>io.raftqueue</groupId>
           <artifactId>raftqueue</artifactId>
           <version>${project.version}</version>
@@ -95,6 +111,33 @@
           <scope>test</scope>
         </dependency>
       </dependencies>
+    </profile>
+    <profile>
+      <id>groups</id>
+      <activation>
+        <property>
+          <name>groups</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>none</excludedGroups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- As in RaftQueue's own parent: runs the tests on the classes of an earlier build. -->
+      <id>prebuilt</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <skipMain>true</skipMain>
+              <skip>true</skip>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>no-tests</id>

@@ -60,13 +60,15 @@ class JavaSnippetsTest {
                         () -> run(example, classes.loadClass(getClass().getPackageName() + "." + name(example)))));
     }
 
-    /** Returns the source of the Spring Boot example, whose own tests cover the excerpts in the manual. */
+    /** Returns the source of the Spring Boot starter and example, whose own tests cover the excerpts in the manual. */
     private static String programs() throws IOException {
         var all = new StringBuilder();
-        try (Stream<Path> files = Files.walk(Page.ROOT.resolve("examples/spring-boot/src/main"))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(".java")).toList()) {
-                all.append(inOneLine(Files.readString(file)));
+        for (String sources : List.of("examples/spring-boot/src/main", "library/spring-boot-starter/src")) {
+            try (Stream<Path> files = Files.walk(Page.ROOT.resolve(sources))) {
+                for (Path file :
+                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
+                    all.append(inOneLine(Files.readString(file)));
+                }
             }
         }
         return all.toString();

@@ -1,36 +1,33 @@
 package io.raftqueue.examples.shop;
 
-import io.raftqueue.RaftQueue;
-import io.raftqueue.RaftQueueException;
-import io.raftqueue.SendOptions;
+import io.raftqueue.spring.QueueTemplate;
 import org.springframework.http.HttpStatus;
-import org.springframework.http.ProblemDetail;
-import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Accepts orders. An accepted order is on disk on a majority of the instances. */
+/** Accepts orders. An order is both stored and queued, or neither. */
 @RestController
 class OrderController {
-    private final RaftQueue<Order> orders;
+    private final JdbcTemplate jdbc;
+    private final QueueTemplate queues;
 
-    OrderController(RaftQueue<Order> orders) {
-        this.orders = orders;
+    OrderController(JdbcTemplate jdbc, QueueTemplate queues) {
+        this.jdbc = jdbc;
+        this.queues = queues;
     }
 
-    /** The order id is the idempotency key, so a retried order is stored once. */
     @PostMapping("/orders")
     @ResponseStatus(HttpStatus.ACCEPTED)
-    void take(@RequestBody Order order) {
-        orders.send(order, SendOptions.none().key(order.id()));
-    }
-
-    @ExceptionHandler
-    ProblemDetail notStored(RaftQueueException e) {
-        return e.retry() == RaftQueueException.Retry.USELESS
-                ? ProblemDetail.forStatusAndDetail(HttpStatus.UNPROCESSABLE_ENTITY, "The order cannot be stored.")
-                : ProblemDetail.forStatusAndDetail(HttpStatus.SERVICE_UNAVAILABLE, "Send the order again.");
+    @Transactional
+    public void place(@RequestBody Order order) {
+        int inserted =
+                jdbc.update("INSERT INTO orders VALUES (?, ?) ON CONFLICT DO NOTHING", order.id(), order.cents());
+        if (inserted == 1) { // otherwise the request is a retry
+            queues.sendOnCommit("orders", order);
+        }
     }
 }

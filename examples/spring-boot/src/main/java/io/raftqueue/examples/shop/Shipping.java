@@ -1,18 +1,26 @@
 package io.raftqueue.examples.shop;
 
-import io.raftqueue.Delivery;
-import io.raftqueue.Handler;
+import io.raftqueue.spring.QueueListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
-/** Ships orders, eight at a time. If the handler throws or the process dies, the order is redelivered to any instance. */
+/** Ships orders. After a crash an order may be delivered again, so the primary key of shipments drops repeats. */
 @Component
-class Shipping implements Handler<Order> {
+class Shipping {
     private static final Logger LOG = LoggerFactory.getLogger(Shipping.class);
 
-    @Override
-    public void handle(Delivery<Order> delivery) {
-        LOG.info("shipped {}", delivery.payload());
+    private final JdbcTemplate jdbc;
+
+    Shipping(JdbcTemplate jdbc) {
+        this.jdbc = jdbc;
+    }
+
+    @QueueListener(value = "orders", concurrency = 8)
+    public void ship(Order order) {
+        if (jdbc.update("INSERT INTO shipments VALUES (?) ON CONFLICT DO NOTHING", order.id()) == 1) {
+            LOG.info("shipped {}", order);
+        }
     }
 }

@@ -2,7 +2,6 @@ package io.raftqueue.examples.shop;
 
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
-import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
 
 /**
  * Accepts orders over HTTP and ships them, including those accepted before a crash.
@@ -13,7 +12,6 @@ import org.springframework.boot.context.properties.ConfigurationPropertiesScan;
  * </pre>
  */
 @SpringBootApplication
-@ConfigurationPropertiesScan
 public class ShopApplication {
     public static void main(String[] args) {
         SpringApplication.run(ShopApplication.class, args);

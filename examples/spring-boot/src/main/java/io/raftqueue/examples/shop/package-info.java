@@ -1,2 +1,2 @@
-/** A service with an embedded queue: each instance is a node, and any instance accepts and ships orders. */
+/** A service on the Spring Boot starter: any instance accepts and ships orders, as a node or as a client. */
 package io.raftqueue.examples.shop;

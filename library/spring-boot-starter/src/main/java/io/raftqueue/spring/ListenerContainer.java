@@ -1,0 +1,211 @@
+package io.raftqueue.spring;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.Worker;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.Ordered;
+
+/**
+ * Runs the listeners while the application is ready. Lifecycle phases alone would start them before the application's
+ * runners and ready listeners, and stop them after its shutdown listeners, so events mark both ends.
+ */
+final class ListenerContainer
+        implements QueueListeners,
+                SmartInitializingSingleton,
+                SmartLifecycle,
+                ApplicationListener<ApplicationEvent>,
+                Ordered {
+    /** Stops after the web server, so that requests and handlers drain at the same time. */
+    static final int PHASE = SmartLifecycle.DEFAULT_PHASE - 4096;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerContainer.class);
+
+    private final ApplicationContext context;
+    private final ListenerScanner scanner;
+    private final QueueConfigurer configurer;
+    private final boolean enabled;
+    private final Object lock = new Object();
+
+    private volatile List<ListenerMethod> listeners = List.of();
+    private volatile boolean readyEventPublished;
+
+    @GuardedBy("lock")
+    @SuppressWarnings("IdentityHashMapUsage") // a listener's hash code would call its bean's
+    private final Map<ListenerMethod, Worker> workers = new IdentityHashMap<>();
+
+    @GuardedBy("lock")
+    private final List<CompletableFuture<Void>> draining = new ArrayList<>();
+
+    /** Completing it lets the JVM exit. */
+    @GuardedBy("lock")
+    private @Nullable CompletableFuture<Boolean> keepAlive;
+
+    @GuardedBy("lock")
+    private boolean running;
+
+    @GuardedBy("lock")
+    private boolean ready;
+
+    @GuardedBy("lock")
+    private boolean closing;
+
+    ListenerContainer(
+            ApplicationContext context, ListenerScanner scanner, QueueConfigurer configurer, boolean enabled) {
+        this.context = context;
+        this.scanner = scanner;
+        this.configurer = configurer;
+        this.enabled = enabled;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        List<ListenerMethod> found = scanner.scan(); // validated even if they do not run in this instance
+        listeners = enabled ? found : List.of();
+        configurer.onAnswered(this::subscribe);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // events of child contexts arrive here too
+    public void onApplicationEvent(ApplicationEvent event) {
+        if (event instanceof ApplicationReadyEvent readyEvent && readyEvent.getApplicationContext() == context) {
+            readyEventPublished = true;
+        } else if (event instanceof AvailabilityChangeEvent<?> change) {
+            // Follows the ready event, once all of its listeners have run.
+            if (readyEventPublished && change.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
+                onReady();
+            }
+        } else if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
+            if (!context.containsLocalBean("springApplicationArguments")) { // no SpringApplication, so no ready event
+                onReady();
+            }
+        } else if (event instanceof ContextClosedEvent && event.getSource() == context) {
+            synchronized (lock) {
+                closing = true;
+                beginDrain();
+            }
+        }
+    }
+
+    private void onReady() {
+        synchronized (lock) {
+            ready = true;
+            subscribe();
+        }
+    }
+
+    /** Starts the listeners that may run and do not yet. */
+    private void subscribe() {
+        synchronized (lock) {
+            if (!running || !ready || closing || listeners.isEmpty()) {
+                return;
+            }
+            if (keepAlive == null) {
+                keepAlive = keepJvmAlive();
+            }
+            for (ListenerMethod listener : listeners) {
+                String queue = listener.queue().name();
+                if (!workers.containsKey(listener) && !configurer.isPending(queue)) {
+                    workers.put(listener, listener.subscribe());
+                    LOG.info("{} listens to queue {}", listener.name(), queue);
+                }
+            }
+        }
+    }
+
+    /** The library's threads are daemons, so an application without a web server would exit after its startup. */
+    private static CompletableFuture<Boolean> keepJvmAlive() {
+        var stopped = new CompletableFuture<Boolean>();
+        var thread = new Thread(stopped::join, "raftqueue-keep-alive");
+        thread.setDaemon(false);
+        thread.start();
+        return stopped;
+    }
+
+    /** Pauses all workers, and then closes each on its own thread, so that they share one drain time. */
+    @GuardedBy("lock")
+    private void beginDrain() {
+        workers.values().forEach(Worker::pause);
+        workers.forEach((listener, worker) -> draining.add(CompletableFuture.runAsync(
+                worker::close,
+                task -> new Thread(task, "raftqueue-drain-" + listener.queue().name()).start())));
+        workers.clear();
+    }
+
+    @Override
+    public List<Worker> workers(String queue) {
+        List<Worker> found = new ArrayList<>();
+        synchronized (lock) {
+            for (ListenerMethod listener : listeners) {
+                Worker worker = workers.get(listener);
+                if (worker != null && listener.queue().name().equals(queue)) {
+                    found.add(worker);
+                }
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    @Override
+    public void start() {
+        synchronized (lock) {
+            running = true;
+            subscribe();
+        }
+    }
+
+    @Override
+    public void stop() {
+        CompletableFuture<Void> drained;
+        CompletableFuture<Boolean> alive;
+        synchronized (lock) {
+            running = false;
+            beginDrain();
+            drained = CompletableFuture.allOf(draining.toArray(CompletableFuture<?>[]::new));
+            draining.clear();
+            alive = keepAlive;
+            keepAlive = null;
+        }
+        try {
+            drained.join();
+        } finally {
+            if (alive != null) {
+                alive.complete(true);
+            }
+        }
+    }
+
+    @Override
+    public boolean isRunning() {
+        synchronized (lock) {
+            return running;
+        }
+    }
+
+    @Override
+    public int getPhase() {
+        return PHASE;
+    }
+
+    /** Pauses the workers before any other listener learns of the shutdown. */
+    @Override
+    public int getOrder() {
+        return Ordered.HIGHEST_PRECEDENCE;
+    }
+}

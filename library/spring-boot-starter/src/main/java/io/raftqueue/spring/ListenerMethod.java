@@ -1,0 +1,136 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.CodecException;
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * A validated {@link QueueListener} method, and its adapter to a worker.
+ *
+ * @param name the class and the method, for logs and metrics
+ * @param method invocable on {@code bean}, which may be a proxy
+ */
+record ListenerMethod(
+        String name,
+        Object bean,
+        Method method,
+        Parameter parameter,
+        RaftQueue<?> queue,
+        WorkerOptions options,
+        int batchSize,
+        Duration linger,
+        Observations observations) {
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerMethod.class);
+
+    /** What the method receives of each message. */
+    enum View {
+        PAYLOAD,
+        MESSAGE,
+        DELIVERY;
+
+        Object of(Delivery<?> delivery) {
+            return switch (this) {
+                case PAYLOAD -> delivery.payload();
+                case MESSAGE -> delivery.message();
+                case DELIVERY -> delivery;
+            };
+        }
+    }
+
+    /** The shape of the method's parameter. */
+    record Parameter(boolean batch, View view, Type payloadType) {
+        /** @throws IllegalArgumentException if a listener cannot have a parameter of this type */
+        static Parameter of(Type type) {
+            Class<?> raw = rawClass(type);
+            if (raw == Deliveries.class || (raw != List.class && Collection.class.isAssignableFrom(raw))) {
+                throw new IllegalArgumentException("its parameter is a " + raw.getSimpleName()
+                        + ": use List<T> for a batch, or Message<T> for a payload that is a collection");
+            }
+            Type element = raw == List.class ? argument(type) : type;
+            Class<?> wrapper = rawClass(element);
+            View view =
+                    wrapper == Delivery.class ? View.DELIVERY : wrapper == Message.class ? View.MESSAGE : View.PAYLOAD;
+            Type payload = view == View.PAYLOAD ? element : argument(element);
+            if (!(payload instanceof Class || payload instanceof ParameterizedType)) {
+                throw new IllegalArgumentException("its payload type " + payload.getTypeName() + " is not concrete");
+            }
+            if (rawClass(payload).getName().startsWith("org.springframework.messaging.")) {
+                throw new IllegalArgumentException(
+                        "its parameter is a " + rawClass(payload).getName() + ": use io.raftqueue.Message");
+            }
+            return new Parameter(raw == List.class, view, payload);
+        }
+
+        private static Class<?> rawClass(Type type) {
+            return ResolvableType.forType(type).toClass();
+        }
+
+        private static Type argument(Type type) {
+            if (type instanceof ParameterizedType parameterized) {
+                return parameterized.getActualTypeArguments()[0];
+            }
+            throw new IllegalArgumentException(type.getTypeName() + " has no type argument");
+        }
+    }
+
+    Worker subscribe() {
+        return parameter.batch()
+                ? queue.subscribe(options, batchSize, linger, this::handleBatch)
+                : queue.subscribe(options, this::handle);
+    }
+
+    private void handle(Delivery<?> delivery) throws Exception {
+        observations
+                .listener(queue.name(), name, () -> headers(delivery))
+                .<Exception>observeChecked(() -> invoke(parameter.view().of(delivery)));
+    }
+
+    /** The messages of a batch have different traces, so the batch starts its own. */
+    private void handleBatch(Deliveries<?> deliveries) throws Exception {
+        List<Object> arguments = new ArrayList<>();
+        for (Delivery<?> delivery : deliveries) {
+            try {
+                arguments.add(parameter.view().of(delivery));
+            } catch (CodecException e) { // one poison message must not fail the others
+                LOG.warn("{} skips a message, which will be retried: {}", name, e.getMessage());
+                delivery.nack(e.toString());
+            }
+        }
+        if (!arguments.isEmpty()) {
+            observations.listener(queue.name(), name, Map::of).<Exception>observeChecked(() -> invoke(arguments));
+        }
+    }
+
+    private static Map<String, String> headers(Delivery<?> delivery) {
+        try {
+            return delivery.message().headers();
+        } catch (CodecException e) { // thrown again when the payload is used, which a Delivery parameter may handle
+            return e.undecoded() == null ? Map.of() : e.undecoded().headers();
+        }
+    }
+
+    private void invoke(Object argument) throws Exception {
+        try {
+            method.invoke(bean, argument);
+        } catch (InvocationTargetException e) {
+            ReflectionUtils.rethrowException(e.getTargetException());
+        }
+    }
+}

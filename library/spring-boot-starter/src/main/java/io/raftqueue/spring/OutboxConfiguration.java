@@ -1,0 +1,39 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.QueueProvider;
+import io.raftqueue.spring.RaftQueueProperties.OutboxProperties;
+import javax.sql.DataSource;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Provides the outbox if the application has a {@link DataSource}. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnClass(JdbcTemplate.class)
+@ConditionalOnSingleCandidate(DataSource.class)
+@ConditionalOnProperty(name = "raftqueue.outbox.enabled", matchIfMissing = true)
+class OutboxConfiguration {
+    /** Runs after Flyway and Liquibase, which may create the table, and may insist on an empty schema. */
+    @Bean
+    @ConditionalOnMissingBean(Outbox.class)
+    @DependsOnDatabaseInitialization
+    JdbcOutbox raftQueueOutbox(
+            DataSource dataSource, QueueProvider provider, QueueConfigurer configurer, RaftQueueProperties properties) {
+        OutboxProperties outbox = properties.outbox();
+        if (outbox.batchSize() < 1 || outbox.batchSize() > 1_000) {
+            throw new SetupException(
+                    "raftqueue.outbox.batch-size is " + outbox.batchSize() + ".", "Set it to 1 to 1000.");
+        }
+        if (outbox.pollInterval().toMillis() < 1) {
+            throw new SetupException("raftqueue.outbox.poll-interval is too short.", "Set it to 1ms or more.");
+        }
+        var table = new OutboxTable(dataSource, outbox.table());
+        var relay = new OutboxRelay(table, provider, configurer, outbox.batchSize(), outbox.pollInterval());
+        return new JdbcOutbox(table, relay, outbox.createTable());
+    }
+}

@@ -1,0 +1,77 @@
+package io.raftqueue.spring;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A row of the outbox table.
+ *
+ * @param orderKey shared by the rows that must be sent in order, or null
+ * @param options the headers and send options as JSON, so that a new option needs no migration
+ */
+@SuppressWarnings("ArrayRecordComponent")
+record OutboxRow(
+        long seq,
+        String id,
+        String queue,
+        @Nullable String orderKey,
+        String contentType,
+        byte[] payload,
+        String options) {
+    /** Not the application's mapper: its settings must not change a stored format. */
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    /** The stored form of the options. Times are in ISO 8601. */
+    @JsonInclude(JsonInclude.Include.NON_NULL)
+    record Options(
+            @Nullable Map<String, String> headers,
+            @Nullable String group,
+            @Nullable String delay,
+            @Nullable String timeToLive) {}
+
+    static @Nullable String orderKeyOf(String queue, SendOptions options) {
+        return options.group() == null ? null : queue + " group " + options.group();
+    }
+
+    static String toJson(SendOptions options) {
+        try {
+            return JSON.writeValueAsString(new Options(
+                    options.headers(),
+                    options.group(),
+                    Objects.toString(options.delay(), null),
+                    Objects.toString(options.timeToLive(), null)));
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("the send options cannot be stored: " + e.getOriginalMessage(), e);
+        }
+    }
+
+    /** @throws IllegalArgumentException if the row was edited into something invalid */
+    SendOptions sendOptions() {
+        try {
+            Options stored = JSON.readValue(options, Options.class);
+            return new SendOptions(
+                    id,
+                    Objects.requireNonNullElse(stored.headers(), Map.of()),
+                    stored.group(),
+                    stored.delay() == null ? null : Duration.parse(stored.delay()),
+                    stored.timeToLive() == null ? null : Duration.parse(stored.timeToLive()));
+        } catch (JsonProcessingException | RuntimeException e) {
+            throw new IllegalArgumentException("the column options is invalid: " + e.getMessage(), e);
+        }
+    }
+
+    /** Returns the payload for the raw codec, which sends only the bytes, the content type and the headers. */
+    EncodedMessage message() {
+        return new EncodedMessage(seq, payload, contentType, Map.of(), Instant.EPOCH, null);
+    }
+}

@@ -1,0 +1,165 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RaftQueueClientBuilder;
+import io.raftqueue.Tls;
+import java.util.List;
+import java.util.Optional;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.StringUtils;
+
+/** Creates the client or the node that the properties ask for. Neither waits for the cluster. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnMissingBean(QueueProvider.class)
+class ProviderConfiguration {
+    private static final String CHOICES = """
+            Set one of the following:
+
+                raftqueue.servers=http://q1:3000,http://q2:3000,http://q3:3000
+                    to connect to a cluster as a client
+
+                raftqueue.directory=data/queue
+                    to embed a node; add raftqueue.id and raftqueue.members to form a cluster
+
+                raftqueue.temporary=true
+                    to run a node that keeps nothing, for tests""";
+
+    @Bean
+    @Conditional(ClientMode.class)
+    RaftQueueClient raftQueueClient(RaftQueueProperties properties, ObjectProvider<SslBundles> bundles) {
+        if (properties.directory() != null || !properties.members().isEmpty()) {
+            throw new SetupException(
+                    "raftqueue.servers makes the application a client, but raftqueue."
+                            + (properties.directory() != null ? "directory" : "members") + " makes it a node.",
+                    CHOICES);
+        }
+        if (StringUtils.hasText(properties.token()) && properties.tokenFile() != null) {
+            throw new SetupException("Both raftqueue.token and raftqueue.token-file are set.", "Remove one of them.");
+        }
+        try {
+            RaftQueueClientBuilder client = RaftQueueClient.builder()
+                    .to(properties.servers().toArray(String[]::new))
+                    .timeout(properties.timeout())
+                    .maxMessageBytes(maxMessageBytes(properties));
+            Optional.ofNullable(properties.token()).filter(StringUtils::hasText).ifPresent(client::token);
+            Optional.ofNullable(properties.tokenFile()).ifPresent(client::tokenFile);
+            tls(properties, bundles).ifPresent(client::tls);
+            return client.open();
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw cannotStart("client", e);
+        }
+    }
+
+    @Bean
+    @Conditional(NodeMode.class)
+    RaftNode raftQueueNode(RaftQueueProperties properties, ObjectProvider<SslBundles> bundles)
+            throws InterruptedException {
+        if (properties.temporary()) {
+            return temporaryNode(properties);
+        }
+        if (properties.directory() == null) {
+            throw new SetupException(
+                    properties.members().isEmpty()
+                            ? "RaftQueue is not configured as a client, a node or a temporary node."
+                            : "raftqueue.members is set, but the node has no raftqueue.directory.",
+                    CHOICES);
+        }
+        if (!properties.members().isEmpty() && !StringUtils.hasText(properties.id())) {
+            throw new SetupException(
+                    "raftqueue.members is set, but raftqueue.id is not.",
+                    "Set raftqueue.id to the name of this instance in " + properties.members() + ".");
+        }
+        try {
+            RaftNodeBuilder node = RaftNode.builder()
+                    .directory(properties.directory())
+                    .timeout(properties.timeout())
+                    .maxMessageBytes(maxMessageBytes(properties));
+            if (properties.members().isEmpty()) {
+                node.standalone();
+            } else {
+                node.members(properties.members().toArray(String[]::new));
+            }
+            Optional.ofNullable(properties.id()).filter(StringUtils::hasText).ifPresent(node::id);
+            Optional.ofNullable(properties.bindAddress())
+                    .filter(StringUtils::hasText)
+                    .ifPresent(node::bindAddress);
+            tls(properties, bundles).ifPresent(node::tls);
+            return node.start();
+        } catch (IllegalArgumentException | IllegalStateException e) {
+            throw cannotStart("node", e);
+        }
+    }
+
+    /** Waits for the election, so that a test finds the application healthy as soon as it has started. */
+    private static RaftNode temporaryNode(RaftQueueProperties properties) throws InterruptedException {
+        RaftNode node = RaftNode.temporary();
+        try {
+            node.awaitReady(properties.timeout());
+            return node;
+        } catch (InterruptedException | RuntimeException e) {
+            node.close();
+            throw e;
+        }
+    }
+
+    private static int maxMessageBytes(RaftQueueProperties properties) {
+        return (int) Math.max(0, Math.min(properties.maxMessageSize().toBytes(), Integer.MAX_VALUE));
+    }
+
+    /** The bundle is looked up for each context, so that a reloaded bundle takes effect. */
+    private static Optional<Tls> tls(RaftQueueProperties properties, ObjectProvider<SslBundles> provider) {
+        return Optional.ofNullable(properties.sslBundle())
+                .filter(StringUtils::hasText)
+                .map(name -> {
+                    SslBundles bundles = provider.getObject();
+                    if (!bundles.getBundleNames().contains(name)) {
+                        throw new IllegalArgumentException(
+                                "raftqueue.ssl-bundle is " + name + ", but spring.ssl.bundle has no such bundle");
+                    }
+                    return Tls.of(() -> bundles.getBundle(name).createSslContext());
+                });
+    }
+
+    private static SetupException cannotStart(String what, RuntimeException cause) {
+        return new SetupException(
+                "The RaftQueue " + what + " cannot start: " + cause.getMessage(),
+                "Correct the raftqueue.* properties.",
+                cause);
+    }
+
+    private static boolean isClient(ConditionContext context) {
+        Binder binder = Binder.get(context.getEnvironment());
+        return !binder.bind("raftqueue.temporary", Boolean.class).orElse(false)
+                && !binder.bind("raftqueue.servers", Bindable.listOf(String.class))
+                        .orElse(List.of())
+                        .isEmpty();
+    }
+
+    static final class ClientMode extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return new ConditionOutcome(isClient(context), "needs raftqueue.servers without raftqueue.temporary");
+        }
+    }
+
+    static final class NodeMode extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return new ConditionOutcome(!isClient(context), "needs raftqueue.temporary or no raftqueue.servers");
+        }
+    }
+}

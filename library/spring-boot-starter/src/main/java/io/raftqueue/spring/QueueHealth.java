@@ -1,0 +1,70 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueueException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
+final class QueueHealth {
+    private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
+
+    private final QueueProvider provider;
+    private final QueueConfigurer configurer;
+
+    /** Named as the health statuses of Spring Boot. */
+    enum Status {
+        UP,
+        OUT_OF_SERVICE,
+        DOWN
+    }
+
+    record Report(Status status, Map<String, Object> details) {}
+
+    QueueHealth(QueueProvider provider, QueueConfigurer configurer) {
+        this.provider = provider;
+        this.configurer = configurer;
+    }
+
+    /** Whether the node has stopped after a fatal error, which only a restart can repair. */
+    boolean hasFailed() {
+        return provider instanceof RaftNode node && node.status().failed();
+    }
+
+    /** Reads a node's local state, or makes one request for a client. */
+    Report check() {
+        Map<String, Object> details = new LinkedHashMap<>();
+        Status status = provider instanceof RaftNode node ? checkNode(node.status(), details) : checkClient(details);
+        Map<String, String> refusals = configurer.refusals();
+        if (!refusals.isEmpty()) {
+            details.put("refusedSettings", refusals);
+            status = Status.DOWN;
+        }
+        return new Report(status, details);
+    }
+
+    private static Status checkNode(NodeStatus node, Map<String, Object> details) {
+        details.put("id", node.id());
+        details.put("members", node.summary());
+        if (!node.ready()) {
+            details.put("notReady", node.notReady());
+        }
+        return node.failed() ? Status.DOWN : node.ready() ? Status.UP : Status.OUT_OF_SERVICE;
+    }
+
+    private Status checkClient(Map<String, Object> details) {
+        try {
+            provider.awaitReady(CLIENT_TIMEOUT);
+            return Status.UP;
+        } catch (RaftQueueException e) {
+            details.put("error", String.valueOf(e.getMessage()));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            details.put("error", "the check was interrupted");
+        }
+        return Status.DOWN;
+    }
+}

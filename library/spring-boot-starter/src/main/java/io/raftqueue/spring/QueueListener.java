@@ -1,0 +1,48 @@
+package io.raftqueue.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Marks a bean's method as the handler of a queue's messages. A message is acknowledged when the method returns, and
+ * retried with backoff when it throws. Delivery is at-least-once, so the method must be idempotent.
+ *
+ * <pre>
+ * &#64;QueueListener(value = "orders", concurrency = 8)
+ * public void ship(Order order) { ... }
+ * </pre>
+ *
+ * <p>The method returns {@code void} and has one parameter: the payload {@code T}, a {@link io.raftqueue.Message
+ * Message&lt;T&gt;}, a {@link io.raftqueue.Delivery Delivery&lt;T&gt;}, or a {@code List} of one of these for batches.
+ * It is called through the bean's proxy, so a {@code @Transactional} method commits before its message is acknowledged.
+ *
+ * <p>Listeners start when the application is ready, and stop receiving when its shutdown begins. All string attributes
+ * resolve <code>${...}</code> placeholders.
+ *
+ * @since 0.3.0
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+public @interface QueueListener {
+    /** The name of the queue. */
+    String value();
+
+    /** The maximum number of concurrent calls in this instance, 1 to 1,000. */
+    int concurrency() default 1;
+
+    /** Overrides {@link #concurrency()}, typically with a placeholder. */
+    String concurrencyString() default "";
+
+    /** The maximum size of a {@code List} parameter, 1 to 1,000. Defaults to 100. */
+    String batchSize() default "";
+
+    /** How long to wait for more messages to fill a {@code List} parameter, such as {@code 200ms}. Defaults to 0. */
+    String linger() default "";
+
+    /** How long the lease is extended while the method runs, such as {@code 5m}. Defaults to 1 h. */
+    String maxRun() default "";
+}

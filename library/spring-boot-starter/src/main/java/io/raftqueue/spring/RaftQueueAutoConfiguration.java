@@ -1,0 +1,111 @@
+package io.raftqueue.spring;
+
+import io.micrometer.observation.ObservationRegistry;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import java.util.Objects;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+
+/**
+ * Configures RaftQueue from the {@link RaftQueueProperties}, on Spring Boot 3.5 and 4. Each bean backs off if the
+ * application defines its own.
+ *
+ * @since 0.3.0
+ */
+@AutoConfiguration(
+        afterName = {
+            "org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration",
+            "org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration", // Spring Boot 3
+            "org.springframework.boot.jdbc.autoconfigure.DataSourceAutoConfiguration",
+            "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
+        })
+@EnableConfigurationProperties(RaftQueueProperties.class)
+@Import({
+    ProviderConfiguration.class,
+    CodecConfiguration.Jackson3.class,
+    CodecConfiguration.Jackson2.class,
+    OutboxConfiguration.class,
+    ActuatorConfiguration.Boot3Health.class,
+    ActuatorConfiguration.Boot4Health.class,
+    ActuatorConfiguration.Metrics.class
+})
+public class RaftQueueAutoConfiguration {
+    RaftQueueAutoConfiguration() {}
+
+    @Bean
+    @ConditionalOnMissingBean
+    QueueConfigurer raftQueueConfigurer(QueueProvider provider, RaftQueueProperties properties) {
+        return new QueueConfigurer(provider, properties.queues());
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    QueueTemplate queueTemplate(
+            QueueProvider provider,
+            PayloadCodecFactory codecs,
+            QueueConfigurer configurer,
+            ObjectProvider<Outbox> outbox,
+            ObjectProvider<ObservationRegistry> observations,
+            RaftQueueProperties properties) {
+        return new DefaultQueueTemplate(
+                provider,
+                codecs,
+                configurer,
+                outbox.getIfAvailable(),
+                observations(observations),
+                properties.maxMessageSize().toBytes());
+    }
+
+    @Bean
+    @ConditionalOnMissingBean(QueueListeners.class)
+    ListenerContainer queueListeners(
+            ConfigurableApplicationContext context,
+            QueueProvider provider,
+            PayloadCodecFactory codecs,
+            QueueConfigurer configurer,
+            ObjectProvider<WorkerOptionsCustomizer> customizers,
+            ObjectProvider<ObservationRegistry> observations,
+            RaftQueueProperties properties) {
+        var scanner = new ListenerScanner(
+                context.getBeanFactory(),
+                provider,
+                codecs,
+                customizers,
+                observations(observations),
+                properties.drain());
+        return new ListenerContainer(
+                context, scanner, configurer, properties.listener().enabled());
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    QueueHealth raftQueueHealth(QueueProvider provider, QueueConfigurer configurer) {
+        return new QueueHealth(provider, configurer);
+    }
+
+    @Bean
+    @ConditionalOnBean(ApplicationAvailability.class)
+    @ConditionalOnMissingBean(name = "raftQueueAvailability")
+    AvailabilityMonitor raftQueueAvailability(
+            ApplicationContext context,
+            ApplicationAvailability availability,
+            QueueHealth health,
+            QueueProvider provider,
+            RaftQueueProperties properties) {
+        boolean readiness = Objects.requireNonNullElse(properties.readiness(), provider instanceof RaftNode);
+        return new AvailabilityMonitor(context, availability, health, readiness);
+    }
+
+    private static Observations observations(ObjectProvider<ObservationRegistry> registries) {
+        return new Observations(registries.getIfUnique(() -> ObservationRegistry.NOOP));
+    }
+}

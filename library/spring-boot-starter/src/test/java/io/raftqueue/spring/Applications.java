@@ -1,0 +1,70 @@
+package io.raftqueue.spring;
+
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.springframework.boot.Banner;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
+import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+
+/**
+ * Starts applications as their main method would, and closes them after each test. The tests are compiled once and run
+ * on Spring Boot 3 and 4, so they use only what both have.
+ */
+final class Applications implements AfterEachCallback {
+    static final String TEMPORARY = "raftqueue.temporary=true";
+
+    private final List<AutoCloseable> open = new CopyOnWriteArrayList<>();
+
+    /** Starts in a fraction of the time that {@link Everything} takes. */
+    @ImportAutoConfiguration({
+        RaftQueueAutoConfiguration.class,
+        ApplicationAvailabilityAutoConfiguration.class,
+        PropertyPlaceholderAutoConfiguration.class,
+        SslAutoConfiguration.class
+    })
+    static class StarterOnly {}
+
+    @EnableAutoConfiguration
+    static class Everything {}
+
+    ConfigurableApplicationContext start(String... properties) {
+        return start(List.of(StarterOnly.class), context -> {}, properties);
+    }
+
+    ConfigurableApplicationContext start(Class<?> bean, String... properties) {
+        return start(List.of(bean, StarterOnly.class), context -> {}, properties);
+    }
+
+    ConfigurableApplicationContext start(
+            List<Class<?>> sources, Consumer<GenericApplicationContext> beans, String... properties) {
+        var application = new SpringApplication(sources.toArray(Class<?>[]::new));
+        application.setWebApplicationType(WebApplicationType.NONE);
+        application.setBannerMode(Banner.Mode.OFF);
+        application.setRegisterShutdownHook(false);
+        application.addInitializers(context -> beans.accept((GenericApplicationContext) context));
+        return closeLater(application.run(
+                List.of(properties).stream().map(property -> "--" + property).toArray(String[]::new)));
+    }
+
+    <T extends AutoCloseable> T closeLater(T resource) {
+        open.add(0, resource);
+        return resource;
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) throws Exception {
+        for (AutoCloseable resource : open) {
+            resource.close();
+        }
+    }
+}

@@ -1,0 +1,75 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.pages.Page;
+import java.io.IOException;
+import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.springframework.core.io.Resource;
+import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+
+/** The manual lists exactly the properties and attributes that exist. */
+class ManualTest {
+    private static Page manual() throws IOException {
+        Path file = Path.of("../docs/spring-boot.md");
+        return new Page(file, Files.readAllLines(file));
+    }
+
+    private static List<String> components(Class<?> record) {
+        return Stream.of(record.getRecordComponents())
+                .map(RecordComponent::getName)
+                .toList();
+    }
+
+    @Test
+    void thePropertyTableMatchesTheMetadata() throws IOException {
+        Map<String, String> metadata = new TreeMap<>();
+        for (Resource resource : new PathMatchingResourcePatternResolver()
+                .getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
+            for (JsonNode property : new ObjectMapper()
+                    .readTree(resource.getContentAsByteArray())
+                    .path("properties")) {
+                String name = property.path("name").asText();
+                if (name.contains("raftqueue")) {
+                    assertThat(property.path("description").asText()).as(name).isNotEmpty();
+                    metadata.put(name, property.path("defaultValue").asText());
+                }
+            }
+        }
+        Map<String, String> table = new TreeMap<>();
+        for (List<String> row : manual().tables("## Properties")) {
+            Page.code(row.get(0)).forEach(name -> table.put(name, row.get(1).replace("`", "")));
+        }
+        assertThat(table).isNotEmpty().isEqualTo(metadata);
+    }
+
+    @Test
+    void everyQueueSettingIsADocumentedProperty() throws IOException {
+        List<String> settings = components(RaftQueueProperties.Queue.class);
+        assertThat(settings).containsExactlyInAnyOrderElementsOf(components(QueueSettings.class));
+        assertThat(Page.code(String.join(" ", manual().lines()).replaceFirst(".*The settings are", "")))
+                .containsAll(settings.stream()
+                        .map(name -> name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT))
+                        .toList());
+    }
+
+    @Test
+    void everyAttributeIsDocumented() throws IOException {
+        assertThat(manual().tables("## Listeners").stream().flatMap(row -> Page.code(row.get(0)).stream()))
+                .containsAll(Stream.of(QueueListener.class.getDeclaredMethods())
+                        .map(Method::getName)
+                        .toList());
+    }
+}

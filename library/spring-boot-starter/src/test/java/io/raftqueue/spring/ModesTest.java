@@ -1,0 +1,254 @@
+package io.raftqueue.spring;
+
+import static io.raftqueue.spring.Applications.TEMPORARY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.NodeStatus;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.Role;
+import io.raftqueue.Tls;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.TestAuthority;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.LivenessState;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** One application as a client, as a node and in a test, by properties alone. */
+class ModesTest {
+    @TempDir
+    static Path directory;
+
+    @RegisterExtension
+    final Applications applications = new Applications();
+
+    static class Greetings {
+        final BlockingQueue<String> received = new LinkedBlockingQueue<>();
+
+        @QueueListener("greetings")
+        void receive(String text) {
+            received.add(text);
+        }
+    }
+
+    private static void assertRoundTrip(ConfigurableApplicationContext application) throws InterruptedException {
+        application.getBean(QueueProvider.class).awaitReady(Duration.ofMinutes(1));
+        application.getBean(QueueTemplate.class).send("greetings", "hello");
+        assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
+    }
+
+    private static ReadinessState readiness(ConfigurableApplicationContext application) {
+        return application.getBean(ApplicationAvailability.class).getReadinessState();
+    }
+
+    private static QueueHealth.Report health(ConfigurableApplicationContext application) {
+        return application.getBean(QueueHealth.class).check();
+    }
+
+    @Test
+    void temporaryOverridesTheOtherModes() throws Exception {
+        var application = applications.start(
+                Greetings.class,
+                TEMPORARY,
+                "raftqueue.servers=localhost:" + FreePorts.one(),
+                "raftqueue.directory=" + directory.resolve("unused"));
+        assertRoundTrip(application);
+        assertThat(directory.resolve("unused")).doesNotExist();
+    }
+
+    @Test
+    void aNodeKeepsItsMessagesOverARestart() throws Exception {
+        String data = "raftqueue.directory=" + directory.resolve("alone");
+        try (var first = applications.start(Greetings.class, data, "raftqueue.listener.enabled=false")) {
+            first.getBean(QueueTemplate.class).send("greetings", "kept");
+            assertThat(first.getBean(QueueListeners.class).workers("greetings")).isEmpty();
+        }
+        var second = applications.start(Greetings.class, data, "raftqueue.servers=");
+        assertThat(second.getBean(Greetings.class).received.take()).isEqualTo("kept");
+    }
+
+    @Test
+    void aMemberUsesItsSslBundleAndIsReadyWithItsCluster() throws Exception {
+        String members = "node01=localhost:%d,node02=localhost:%d".formatted(FreePorts.one(), FreePorts.one());
+        var authority = new TestAuthority("shop");
+        Path own = authority.member("node01").writeTo(directory.resolve("node01.pem"));
+        String bundle = "spring.ssl.bundle.pem.queue.";
+        var application = applications.start(
+                Greetings.class,
+                "raftqueue.id=node01",
+                "raftqueue.members=" + members,
+                "raftqueue.directory=" + directory.resolve("node01"),
+                "raftqueue.ssl-bundle=queue",
+                bundle + "keystore.certificate=file:" + own,
+                bundle + "keystore.private-key=file:" + own,
+                bundle + "truststore.certificate=file:" + own);
+        await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
+        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.OUT_OF_SERVICE);
+
+        try (RaftNode other = RaftNode.builder()
+                .id("node02")
+                .members(members.split(","))
+                .directory(directory.resolve("node02"))
+                .tls(Tls.pem(authority.member("node02").writeTo(directory.resolve("node02.pem"))))
+                .start()) {
+            await().until(() -> readiness(application) == ReadinessState.ACCEPTING_TRAFFIC);
+            assertRoundTrip(application);
+            application.close();
+        }
+    }
+
+    @Test
+    void aClientStartsBeforeItsClusterAndAppliesSettingsBeforeItListens() throws Exception {
+        String address = "localhost:" + FreePorts.one();
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        node.queue("greetings", PayloadCodec.string()).configure(settings -> settings.maxMessages(7));
+        var application = applications.start(
+                Greetings.class,
+                "raftqueue.servers=" + address,
+                "raftqueue.readiness=true",
+                "raftqueue.queues.greetings.lease=5m",
+                "raftqueue.queues.greetings.max-bytes=2MB",
+                "raftqueue.queues[Orders.EU].max-deliveries=3");
+        assertThat(application.getBean(QueueProvider.class)).isInstanceOf(RaftQueueClient.class);
+        await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
+        assertThat(application.getBean(QueueListeners.class).workers("greetings"))
+                .isEmpty();
+
+        try (var http = HttpAdapter.builder(node).address(address).start()) {
+            assertRoundTrip(application);
+            assertThat(node.queueStats("greetings").settings())
+                    .isEqualTo(QueueSettings.DEFAULTS
+                            .maxMessages(7)
+                            .lease(Duration.ofMinutes(5))
+                            .maxBytes(2 << 20));
+            await().until(() -> node.queueStats("Orders.EU") != null);
+            await().until(() -> readiness(application) == ReadinessState.ACCEPTING_TRAFFIC);
+            application.close();
+        }
+    }
+
+    @Test
+    void aClientUsesItsTokenAndBundleAndReportsRefusedSettings() throws Exception {
+        String token = "rq_" + "a".repeat(43);
+        String hash = HexFormat.of()
+                .formatHex(MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
+        Path pem = new TestAuthority("shop").issue("localhost").writeTo(directory.resolve("server.pem"));
+        int port = FreePorts.one();
+        applications.closeLater(HttpAdapter.builder(applications.closeLater(RaftNode.temporary()))
+                .address("localhost:" + port)
+                .tls(Tls.pem(pem))
+                .access(Files.writeString(directory.resolve("access"), "shop sha256:" + hash + " send,receive\n"))
+                .start());
+        var application = applications.start(
+                Greetings.class,
+                "raftqueue.servers=https://localhost:" + port,
+                "raftqueue.token=" + token,
+                "raftqueue.ssl-bundle=queue",
+                "spring.ssl.bundle.pem.queue.truststore.certificate=file:" + pem,
+                "raftqueue.queues.greetings.lease=5m");
+        assertRoundTrip(application);
+        await().untilAsserted(() -> assertThat(health(application).details()).containsKey("refusedSettings"));
+        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+        assertThat(readiness(application)).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
+        assertThat(application.getBean(RaftQueueProperties.class).toString()).doesNotContain(token);
+    }
+
+    @Test
+    void aFailedNodeBreaksLivenessAndTheApplicationsOwnRefusalIsKept() throws Exception {
+        RaftNode real = applications.closeLater(RaftNode.temporary());
+        var status = new AtomicReference<>(status(List.of(), false));
+        RaftNode node = (RaftNode) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftNode.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("status") ? status.get() : method.invoke(real, arguments));
+        var application =
+                applications.start(List.of(StarterOnly.class), beans -> beans.registerBean(RaftNode.class, () -> node));
+        var availability = application.getBean(ApplicationAvailability.class);
+        assertThat(availability.getLivenessState()).isEqualTo(LivenessState.CORRECT);
+        AvailabilityChangeEvent.publish(application, ReadinessState.REFUSING_TRAFFIC);
+
+        status.set(status(List.of("the disk is broken"), true));
+        await().until(() -> availability.getLivenessState() == LivenessState.BROKEN);
+        assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
+        assertThat(availability.getLastChangeEvent(ReadinessState.class).getSource())
+                .isSameAs(application);
+    }
+
+    private static NodeStatus status(List<String> notReady, boolean failed) {
+        return new NodeStatus(
+                "node01",
+                null,
+                Role.FOLLOWER,
+                null,
+                null,
+                null,
+                1,
+                0,
+                0,
+                0,
+                List.of(),
+                notReady,
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                null,
+                failed,
+                false);
+    }
+
+    @Test
+    void withoutAModeTheFailureNamesTheThreeChoices() {
+        FailureAnalysis analysis = new SetupFailureAnalyzer().analyze(catchThrowable(applications::start));
+        assertThat(analysis.getDescription()).contains("not configured");
+        assertThat(analysis.getAction()).contains("raftqueue.servers=", "raftqueue.directory=", "raftqueue.temporary=");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            servers=localhost:1 directory=target/unused                       | makes it a node
+            members=a=localhost:1 id=a                                        | no raftqueue.directory
+            members=a=localhost:1 directory=target/unused                     | raftqueue.id is not
+            members=a=localhost:1 directory=target/unused id=b                | id b is not among
+            servers=https://localhost:1 ssl-bundle=absent                     | no such bundle
+            servers=localhost:1 token=a token-file=b                          | Both raftqueue.token
+            servers=localhost:1 drain=-1s                                     | raftqueue.drain is negative
+            servers=localhost:1 queues.orders.lease=13h                       | raftqueue.queues.orders is invalid: lease
+            servers=localhost:1 queues.orders.max-delivery=3                  | raftqueue.queues.orders.max-delivery
+            """)
+    void aMistakeIsRefusedByName(String properties, String message) {
+        String[] all = properties
+                .replace("localhost:1", "localhost:" + FreePorts.one())
+                .replaceAll("(^| )", "$1raftqueue.")
+                .split(" ");
+        assertThatThrownBy(() -> applications.start(all)).hasStackTraceContaining(message);
+    }
+}

@@ -1,0 +1,418 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.raftqueue.CodecException;
+import io.raftqueue.Message;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** {@code sendOnCommit} on H2. {@link PostgresOutboxTest} runs the same on PostgreSQL. */
+class OutboxTest {
+    private static final SendOptions NONE = SendOptions.none();
+
+    @RegisterExtension
+    final Applications applications = new Applications();
+
+    private RaftNode node;
+    private HikariDataSource dataSource;
+    private JdbcTemplate jdbc;
+    private TransactionTemplate transactions;
+
+    /** Returns the URL of an empty database. */
+    String emptyDatabase() {
+        return "jdbc:h2:mem:" + UUID.randomUUID();
+    }
+
+    @BeforeEach
+    void connect() {
+        node = applications.closeLater(RaftNode.temporary());
+        dataSource = applications.closeLater(new HikariDataSource());
+        dataSource.setJdbcUrl(emptyDatabase());
+        jdbc = new JdbcTemplate(dataSource);
+        transactions = new TransactionTemplate(new JdbcTransactionManager(dataSource));
+    }
+
+    private ConfigurableApplicationContext instance(List<Class<?>> sources, String... properties) {
+        List<String> all = new ArrayList<>(List.of(properties));
+        if (all.stream().noneMatch(property -> property.contains("poll-interval"))) {
+            all.add("raftqueue.outbox.poll-interval=50ms");
+        }
+        return applications.start(
+                sources,
+                context -> {
+                    context.getBeanFactory().registerSingleton("dataSource", dataSource);
+                    context.getBeanFactory().registerSingleton("manager", transactions.getTransactionManager());
+                    if (all.stream().noneMatch(property -> property.startsWith("raftqueue.servers"))) {
+                        context.getBeanFactory().registerSingleton("node", node);
+                    }
+                },
+                all.toArray(String[]::new));
+    }
+
+    private QueueTemplate start(String... properties) {
+        return instance(List.of(StarterOnly.class), properties).getBean(QueueTemplate.class);
+    }
+
+    private void commit(Runnable work) {
+        transactions.executeWithoutResult(status -> work.run());
+    }
+
+    private RaftQueue<String> queue(String name) {
+        return node.queue(name, PayloadCodec.string());
+    }
+
+    private List<String> payloads(String queue) {
+        return queue(queue).browse(1_000).stream().map(Message::payload).toList();
+    }
+
+    private int rows(String condition) {
+        return jdbc.queryForObject("SELECT COUNT(*) FROM raftqueue_outbox WHERE " + condition, Integer.class);
+    }
+
+    private void awaitRelayed() {
+        await().until(() -> rows("error IS NULL") == 0);
+    }
+
+    @Test
+    void aCommitSendsAtOnceAndARollbackSendsNothing() {
+        QueueTemplate queues = start("raftqueue.outbox.poll-interval=1h");
+        transactions.executeWithoutResult(status -> {
+            queues.sendOnCommit("orders", "rolled back");
+            status.setRollbackOnly();
+        });
+        String id = transactions.execute(status -> {
+            String key = queues.sendOnCommit(
+                    "orders", "committed", NONE.header("tenant", "é\0").group("customer 1"));
+            assertThat(payloads("orders")).isEmpty();
+            return key;
+        });
+        awaitRelayed();
+        assertThat(queue("orders").browse(10)).singleElement().satisfies(message -> {
+            assertThat(message.payload()).isEqualTo("committed");
+            assertThat(message.key())
+                    .isEqualTo(id)
+                    .isEqualTo(UUID.fromString(id).toString());
+            assertThat(message.group()).isEqualTo("customer 1");
+            assertThat(message.headers())
+                    .containsEntry(QueueTemplate.OUTBOX_ID, id)
+                    .containsEntry("tenant", "é\0");
+        });
+    }
+
+    @Test
+    void optionsAreKept() {
+        QueueTemplate queues = start();
+        commit(() -> {
+            queues.sendOnCommit("keyed", "once", NONE.key("A-1"));
+            queues.sendOnCommit("keyed", "once", NONE.key("A-1"));
+            queues.sendOnCommit("delayed", "later", NONE.delay(Duration.ofHours(1)));
+            queues.sendOnCommit("expiring", "brief", NONE.timeToLive(Duration.ofMillis(1)));
+        });
+        awaitRelayed();
+        assertThat(rows("true")).isZero();
+        assertThat(payloads("keyed")).containsExactly("once");
+        assertThat(node.queueStats("delayed").delayed()).isEqualTo(1);
+        await().until(() -> payloads("expiring").isEmpty());
+    }
+
+    @Test
+    void whatCannotCommitWithTheTransactionThrows() {
+        QueueTemplate queues = start("raftqueue.max-message-size=10B");
+        Runnable send = () -> queues.sendOnCommit("orders", "order");
+        assertThatThrownBy(send::run)
+                .isInstanceOf(IllegalTransactionStateException.class)
+                .hasMessageContaining("@Transactional");
+
+        var readOnly = new TransactionTemplate(transactions.getTransactionManager());
+        readOnly.setReadOnly(true);
+        assertThatThrownBy(() -> readOnly.executeWithoutResult(status -> send.run()))
+                .hasMessageContaining("read-only");
+
+        DataSource other = new DriverManagerDataSource("jdbc:h2:mem:");
+        assertThatThrownBy(() -> new TransactionTemplate(new JdbcTransactionManager(other))
+                        .executeWithoutResult(status -> send.run()))
+                .hasMessageContaining("another resource");
+
+        var afterCompletion = new CompletableFuture<Void>();
+        commit(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                var unused = afterCompletion.completeAsync(
+                        () -> {
+                            send.run();
+                            return null;
+                        },
+                        Runnable::run);
+            }
+        }));
+        assertThatThrownBy(afterCompletion::join).hasCauseInstanceOf(IllegalTransactionStateException.class);
+
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("no spaces", "order")))
+                .isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "eleven byte")))
+                .isInstanceOf(MessageTooLargeException.class);
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "\ud800")))
+                .isInstanceOf(CodecException.class);
+        assertThat(rows("true")).isZero();
+        assertThat(payloads("orders")).isEmpty();
+    }
+
+    @Test
+    void rowsWaitWhileTheClusterIsUnreachable() {
+        String address = "localhost:" + FreePorts.one();
+        var application = instance(
+                List.of(StarterOnly.class),
+                "raftqueue.servers=" + address,
+                "raftqueue.timeout=200ms",
+                "raftqueue.queues.delayed.delay=1h");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        commit(() -> queues.sendOnCommit("orders", "first"));
+        commit(() -> queues.sendOnCommit("delayed", "second"));
+        assertThatThrownBy(() -> queues.send("orders", "direct")).hasMessageContaining(address);
+        assertThat(rows("error IS NULL")).isEqualTo(2);
+
+        try (var http = HttpAdapter.builder(node).address(address).start()) {
+            awaitRelayed();
+            assertThat(payloads("orders")).containsExactly("first");
+            assertThat(node.queueStats("delayed").delayed()).isEqualTo(1);
+            application.close();
+        }
+    }
+
+    @Test
+    void aRowThatCommitsAfterLaterOnesIsNotSkipped() {
+        QueueTemplate queues = start();
+        commit(() -> {
+            queues.sendOnCommit("orders", "slow");
+            CompletableFuture.runAsync(() -> commit(() -> queues.sendOnCommit("orders", "fast")))
+                    .join();
+            await().until(() -> payloads("orders").contains("fast"));
+        });
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("fast", "slow");
+    }
+
+    @Test
+    void aRefusedRowIsParkedAndTheOthersAreSent() {
+        queue("orders").send("other content", NONE.key("taken"));
+        QueueTemplate queues = start();
+        commit(() -> {
+            queues.sendOnCommit("orders", "1", NONE.group("g"));
+            queues.sendOnCommit("orders", "refused", NONE.group("g").key("taken"));
+            queues.sendOnCommit("orders", "2", NONE.group("g"));
+        });
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("other content", "1", "2");
+        assertThat(jdbc.queryForObject("SELECT error FROM raftqueue_outbox", String.class))
+                .contains("KeyReusedException");
+
+        jdbc.update("UPDATE raftqueue_outbox SET id = 'free', error = NULL");
+        await().until(() -> payloads("orders").contains("refused"));
+    }
+
+    @Test
+    void aFullQueueKeepsItsRowsInOrderAndHoldsUpNoOther() throws Exception {
+        QueueTemplate queues = start("raftqueue.queues.small.max-messages=2", "raftqueue.outbox.batch-size=3");
+        commit(() -> {
+            IntStream.range(0, 8).forEach(i -> queues.sendOnCommit("small", "m" + i));
+            queues.sendOnCommit("other", "passes");
+        });
+        await().until(() -> payloads("other").size() == 1);
+        assertThat(rows("error IS NOT NULL")).isZero();
+        for (int i = 0; i < 8; i++) {
+            assertThat(queue("small").take()).isEqualTo("m" + i);
+        }
+    }
+
+    @Test
+    void aRowThatAnotherRelayHoldsBlocksOnlyTheRestOfItsGroup() throws SQLException {
+        var application = instance(List.of(StarterOnly.class));
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        application.getBean(JdbcOutbox.class).stop();
+        commit(() -> {
+            queues.sendOnCommit("orders", "a1", NONE.group("a"));
+            queues.sendOnCommit("orders", "a2", NONE.group("a").key("held"));
+            queues.sendOnCommit("orders", "a3", NONE.group("a"));
+            queues.sendOnCommit("orders", "b1", NONE.group("b"));
+        });
+        try (Connection frozen = dataSource.getConnection();
+                var statement = frozen.createStatement()) {
+            frozen.setAutoCommit(false);
+            statement.execute("SELECT seq FROM raftqueue_outbox WHERE id = 'held' FOR UPDATE");
+            application.getBean(JdbcOutbox.class).start();
+            await().until(() -> payloads("orders").contains("b1"));
+            commit(() -> queues.sendOnCommit("orders", "b2", NONE.group("b")));
+            await().until(() -> payloads("orders").contains("b2"));
+            assertThat(payloads("orders")).containsExactly("a1", "b1", "b2");
+            frozen.rollback();
+        }
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("a1", "b1", "b2", "a2", "a3");
+    }
+
+    @Test
+    void threeRelaysKeepTheOrderOfEachGroupAndSendEachRowOnce() throws Exception {
+        queue("orders").configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        List<QueueTemplate> instances = Stream.generate(() -> start("raftqueue.outbox.batch-size=4"))
+                .limit(3)
+                .toList();
+        inParallel(group -> {
+            for (int i = 0; i < 60; i++) {
+                String payload = group + ":" + i;
+                QueueTemplate queues = instances.get(i % 3);
+                commit(() -> queues.sendOnCommit("orders", payload, NONE.group("g" + group)));
+            }
+        });
+        awaitRelayed();
+        List<String> all = payloads("orders");
+        for (int group = 0; group < 3; group++) {
+            String prefix = group + ":";
+            assertThat(all.stream().filter(payload -> payload.startsWith(prefix)))
+                    .containsExactlyElementsOf(
+                            IntStream.range(0, 60).mapToObj(i -> prefix + i).toList());
+        }
+    }
+
+    @Test
+    void threeInstancesCanCreateTheTableAtOnce() throws Exception {
+        jdbc.execute("CREATE SCHEMA IF NOT EXISTS shop");
+        for (int round = 0; round < 10; round++) {
+            var table = new OutboxTable(dataSource, "shop.outbox" + round);
+            inParallel(instance -> table.prepare(true));
+            assertThat(table.claim(1, Set.of("excluded"))).isEmpty();
+        }
+    }
+
+    private static void inParallel(IntConsumer task) throws Exception {
+        var barrier = new CyclicBarrier(3);
+        var threads = Executors.newFixedThreadPool(3);
+        try {
+            List<Callable<Void>> tasks = IntStream.range(0, 3)
+                    .<Callable<Void>>mapToObj(number -> () -> {
+                        barrier.await();
+                        task.accept(number);
+                        return null;
+                    })
+                    .toList();
+            for (Future<Void> result : threads.invokeAll(tasks)) {
+                result.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    @Test
+    void theOutboxCanBeLeftToMigrationsOrTurnedOff() {
+        assertThatThrownBy(() -> start("raftqueue.outbox.create-table=false"))
+                .hasStackTraceContaining("io/raftqueue/spring/outbox.sql");
+        assertThatThrownBy(() -> start("raftqueue.outbox.table=a b")).hasStackTraceContaining("raftqueue.outbox.table");
+        QueueTemplate queues = start("raftqueue.outbox.enabled=false");
+        assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "order")))
+                .hasMessageContaining("needs an outbox");
+    }
+
+    @Test
+    void aShutdownRelaysWhatWasCommittedLast() {
+        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.poll-interval=1h");
+        jdbc.update(
+                "INSERT INTO raftqueue_outbox (id, queue, content_type, payload, options) VALUES (?, ?, ?, ?, ?)",
+                "left-behind",
+                "orders",
+                "text/plain",
+                new byte[] {'x'},
+                "{}");
+        application.close();
+        await().until(() -> payloads("orders").equals(List.of("x")));
+    }
+
+    interface Invoicing {
+        void invoice(String order);
+    }
+
+    @EnableTransactionManagement
+    static class JdkProxies {}
+
+    @EnableTransactionManagement(proxyTargetClass = true)
+    static class ClassProxies {}
+
+    static class FailsOnce implements Invoicing {
+        private final AtomicInteger calls = new AtomicInteger();
+
+        @Autowired
+        QueueTemplate queues;
+
+        @Override
+        @Transactional
+        @QueueListener("orders")
+        public void invoice(String order) {
+            queues.sendOnCommit("invoices", "call " + calls.incrementAndGet());
+            if (calls.get() == 1) {
+                throw new IllegalStateException("rolls back");
+            }
+        }
+    }
+
+    static class Unreachable {
+        @Transactional
+        public void other() {}
+
+        @QueueListener("orders")
+        final void invoice(String order) {}
+    }
+
+    @Test
+    void aTransactionalListenerIsCalledThroughItsProxy() {
+        for (Class<?> proxies : List.of(JdkProxies.class, ClassProxies.class)) {
+            try (var application = instance(
+                    List.of(proxies, FailsOnce.class, StarterOnly.class), "raftqueue.queues.orders.retry-delay=0s")) {
+                application.getBean(QueueTemplate.class).send("orders", "A-1");
+                await().until(() -> !payloads("invoices").isEmpty());
+                assertThat(queue("invoices").poll()).isEqualTo("call 2");
+            }
+        }
+        assertThatThrownBy(() -> instance(List.of(ClassProxies.class, Unreachable.class, StarterOnly.class)))
+                .hasMessageContainingAll("Unreachable.invoice", "private or final");
+    }
+}

@@ -1,0 +1,235 @@
+package io.raftqueue.spring;
+
+import static io.raftqueue.spring.Applications.TEMPORARY;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.MessageState;
+import io.raftqueue.RaftNode;
+import io.raftqueue.SendOptions;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.scheduling.annotation.Async;
+
+/** What a listener may look like, and what it receives. */
+class QueueListenerTest {
+    @RegisterExtension
+    final Applications applications = new Applications();
+
+    record Order(String id, int cents) {}
+
+    abstract static class Inherited<T> {
+        final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
+
+        @QueueListener("inherited")
+        void inherited(Message<T> message) {
+            received.add(message.payload());
+        }
+    }
+
+    static class Listeners extends Inherited<Order> {
+        @QueueListener(value = "${shop.queue}", concurrencyString = "${shop.threads:3}", maxRun = "${shop.max-run:5m}")
+        private void payload(Order order) {
+            received.add(order);
+        }
+
+        @QueueListener("deliveries")
+        void delivery(Delivery<List<Order>> delivery) {
+            received.add(delivery.payload());
+            received.add(delivery.message().headers().get("tenant"));
+            delivery.reject("not wanted");
+        }
+
+        @QueueListener(value = "batches", batchSize = "10", linger = "10ms")
+        void batch(List<Order> orders) {
+            received.add(orders);
+        }
+
+        @QueueListener("bytes")
+        void bytes(byte[] bytes) {
+            received.add(bytes);
+        }
+
+        @QueueListener("failing")
+        void failing(String text) throws IOException {
+            throw new IOException("the partner is down");
+        }
+    }
+
+    @Test
+    void eachFormOfParameterReceivesItsMessages() throws Exception {
+        List<WorkerOptions> options = new CopyOnWriteArrayList<>();
+        var application = applications.start(
+                List.of(Listeners.class, StarterOnly.class),
+                beans -> beans.registerBean(WorkerOptionsCustomizer.class, () -> (queue, given) -> {
+                    options.add(given);
+                    return queue.equals("bytes") ? given.name("customized") : given;
+                }),
+                TEMPORARY,
+                "shop.queue=orders",
+                "raftqueue.drain=7s",
+                "raftqueue.queues.failing.max-deliveries=1",
+                "raftqueue.queues.batches.max-deliveries=5",
+                "raftqueue.queues.batches.retry-delay=5m");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        RaftNode node = application.getBean(RaftNode.class);
+        BlockingQueue<Object> received = application.getBean(Listeners.class).received;
+        var order = new Order("A-1", 990);
+
+        queues.send("orders", order);
+        assertThat(received.take()).isEqualTo(order);
+        await().until(() -> node.queueStats("orders").acked() == 1);
+        assertThat(application.getBean(QueueListeners.class).workers("orders"))
+                .extracting(Worker::concurrency)
+                .containsExactly(3);
+        assertThat(options).hasSize(6).allMatch(each -> each.drain().equals(Duration.ofSeconds(7)));
+        assertThat(options).anyMatch(each -> each.maxRun().equals(Duration.ofMinutes(5)));
+
+        queues.sendAsync("inherited", order).get();
+        assertThat(received.take()).isEqualTo(order);
+
+        queues.send("deliveries", List.of(order), SendOptions.none().header("tenant", "eu"));
+        assertThat(received.take()).isEqualTo(List.of(order));
+        assertThat(received.take()).isEqualTo("eu");
+        await().until(() -> node.queueStats("deliveries").dead() == 1);
+
+        queues.send("bytes", new byte[] {1, 2});
+        assertThat(received.take()).isEqualTo(new byte[] {1, 2});
+
+        queues.send("failing", "text");
+        await().untilAsserted(() -> assertThat(
+                        queues.queue("failing", String.class).inspect(Set.of(MessageState.DEAD), 0, 10))
+                .singleElement()
+                .satisfies(dead -> assertThat(dead.error()).isEqualTo("java.io.IOException: the partner is down")));
+
+        await().until(() ->
+                !application.getBean(QueueListeners.class).workers("batches").isEmpty());
+        node.queue("batches", PayloadCodec.string())
+                .sendAll(List.of("{\"id\":\"A-1\",\"cents\":990}", "poison", "{\"id\":\"A-2\",\"cents\":5}"));
+        assertThat(received.take()).isEqualTo(List.of(order, new Order("A-2", 5)));
+        await().until(() -> node.queueStats("batches").acked() == 2);
+        assertThat(node.queueStats("batches").delayed()).isEqualTo(1);
+    }
+
+    static class Scoped {
+        static final BlockingQueue<String> RECEIVED = new LinkedBlockingQueue<>();
+
+        @QueueListener("scoped")
+        public void receive(String text) {
+            RECEIVED.add(text);
+        }
+    }
+
+    static class LazyBeans {
+        @Bean
+        Listeners listeners() {
+            return new Listeners();
+        }
+
+        @Bean
+        @Scope(value = "prototype", proxyMode = ScopedProxyMode.TARGET_CLASS)
+        Scoped scoped() {
+            return new Scoped();
+        }
+    }
+
+    @Test
+    void lazyAndScopedBeansListen() throws Exception {
+        var application =
+                applications.start(LazyBeans.class, TEMPORARY, "shop.queue=a", "spring.main.lazy-initialization=true");
+        assertThat(application.getBean(QueueListeners.class).workers("a")).hasSize(1);
+        assertThat(application.getBean(QueueListeners.class).workers("scoped")).hasSize(1);
+        application.getBean(QueueTemplate.class).send("scoped", "hello");
+        assertThat(Scoped.RECEIVED.take()).isEqualTo("hello");
+    }
+
+    static Stream<Arguments> mistakes() {
+        return Stream.of(
+                arguments("it has 2 parameters", new Object() {
+                    @QueueListener("q")
+                    void ship(Order order, int count) {}
+                }),
+                arguments("it returns CompletableFuture", new Object() {
+                    @QueueListener("q")
+                    CompletableFuture<Void> ship(Order order) {
+                        return new CompletableFuture<>();
+                    }
+                }),
+                arguments("it is @Async", new Object() {
+                    @Async
+                    @QueueListener("q")
+                    void ship(Order order) {}
+                }),
+                arguments("it is static", new Object() {
+                    @QueueListener("q")
+                    static void ship(Order order) {}
+                }),
+                arguments("use List<T> for a batch", new Object() {
+                    @QueueListener("q")
+                    void ship(Set<Order> orders) {}
+                }),
+                arguments("is not concrete", new Object() {
+                    @QueueListener("q")
+                    void ship(Delivery<?> order) {}
+                }),
+                arguments("concurrency is 0", new Object() {
+                    @QueueListener(value = "q", concurrency = 0)
+                    void ship(Order order) {}
+                }),
+                arguments("batchSize and linger need a List", new Object() {
+                    @QueueListener(value = "q", batchSize = "5")
+                    void ship(Order order) {}
+                }),
+                arguments("batchSize is 1001", new Object() {
+                    @QueueListener(value = "q", batchSize = "1001")
+                    void ship(List<Order> orders) {}
+                }),
+                arguments("maxRun cannot be \"soon\"", new Object() {
+                    @QueueListener(value = "q", maxRun = "soon")
+                    void ship(Order order) {}
+                }),
+                arguments("queue name", new Object() {
+                    @QueueListener("no spaces")
+                    void ship(Order order) {}
+                }),
+                arguments("shop.absent", new Object() {
+                    @QueueListener("${shop.absent}")
+                    void ship(Order order) {}
+                }));
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("mistakes")
+    void aMistakeIsRefusedAtStartupByName(String message, Object bean) {
+        assertThatThrownBy(() -> applications.start(
+                        List.of(StarterOnly.class),
+                        beans -> beans.getBeanFactory().registerSingleton("shipping", bean),
+                        "raftqueue.servers=localhost:" + FreePorts.one()))
+                .isInstanceOf(SetupException.class)
+                .hasMessageContainingAll(".ship of bean 'shipping'", message);
+    }
+}
