@@ -7,8 +7,11 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -17,6 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 final class DefaultQueueTemplate implements QueueTemplate {
+    private static final Duration MAX_DELAY = Duration.ofDays(366);
+
     private final QueueProvider provider;
     private final PayloadCodecFactory codecs;
     private final QueueConfigurer configurer;
@@ -42,9 +47,19 @@ final class DefaultQueueTemplate implements QueueTemplate {
     @Override
     public long send(String queue, Object payload, SendOptions options) {
         RaftQueue<Object> target = provider.queue(queue, codecOf(payload));
+        return sendNow(queue, options, traced -> target.send(payload, traced));
+    }
+
+    @Override
+    public SendResult submit(String queue, Object payload, SendOptions options) {
+        RaftQueue<Object> target = provider.queue(queue, codecOf(payload));
+        return sendNow(queue, options, traced -> target.submit(payload, traced));
+    }
+
+    private <R> R sendNow(String queue, SendOptions options, Function<SendOptions, R> call) {
         return observe(observations.startSend(queue, options, false), traced -> {
             configurer.ensureApplied(queue);
-            return target.send(payload, traced);
+            return call.apply(traced);
         });
     }
 
@@ -76,6 +91,7 @@ final class DefaultQueueTemplate implements QueueTemplate {
                             + " primary DataSource and leave raftqueue.outbox.enabled on, or define an Outbox bean");
         }
         // What the cluster is known to refuse must fail now, while the transaction can still roll back.
+        check(options);
         PayloadCodec<Object> codec = codecOf(payload);
         EncodedPayload encoded = encode(provider.queue(queue, codec).name(), codec, payload);
         String id = Objects.requireNonNullElseGet(
@@ -100,6 +116,26 @@ final class DefaultQueueTemplate implements QueueTemplate {
     private PayloadCodec<Object> codecOf(Object payload) {
         return (PayloadCodec<Object>)
                 codecs.codecFor(Objects.requireNonNull(payload, "payload").getClass());
+    }
+
+    /** Checks what {@link SendOptions} leaves to the send. */
+    private static void check(SendOptions options) {
+        if (options.keepExisting() && options.name() == null) {
+            throw new IllegalArgumentException("keepExisting needs a name: it keeps the waiting message of that name");
+        }
+        Duration delay = options.at() == null ? options.delay() : Duration.between(Instant.now(), options.at());
+        if (delay == null) {
+            return;
+        }
+        if (delay.compareTo(MAX_DELAY) > 0) {
+            throw new IllegalArgumentException(
+                    "at is " + options.at() + ": it must be within " + MAX_DELAY.toDays() + " days");
+        }
+        Duration timeToLive = options.timeToLive();
+        if (timeToLive != null && !timeToLive.isZero() && timeToLive.compareTo(delay) <= 0) {
+            throw new IllegalArgumentException(
+                    "the message would expire before its delivery: timeToLive must be longer than the delay");
+        }
     }
 
     private EncodedPayload encode(String queue, PayloadCodec<Object> codec, Object payload) {

@@ -1,5 +1,6 @@
 package io.raftqueue.spring;
 
+import io.raftqueue.Backoff;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.WorkerOptions;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
@@ -157,10 +159,21 @@ final class ListenerScanner {
                 .drain(drain);
         options = options.maxRun(
                 attribute("maxRun", annotation.maxRun(), DurationStyle::detectAndParse, options.maxRun()));
+        Duration[] delays = attribute("backoff", annotation.backoff(), ListenerScanner::durations, new Duration[0]);
+        if (delays.length > 0) {
+            options = options.backoff(Backoff.steps(delays));
+        }
         for (WorkerOptionsCustomizer customizer : customizers.orderedStream().toList()) {
             options = customizer.customize(queue, options);
         }
         return options;
+    }
+
+    private static Duration[] durations(String list) {
+        return Stream.of(list.split(",", -1))
+                .map(String::strip)
+                .map(DurationStyle::detectAndParse)
+                .toArray(Duration[]::new);
     }
 
     private <V> V attribute(String name, String text, Function<String, V> parser, V fallback) {

@@ -37,10 +37,18 @@ record OutboxRow(
             @Nullable Map<String, String> headers,
             @Nullable String group,
             @Nullable String delay,
-            @Nullable String timeToLive) {}
+            @Nullable String timeToLive,
+            int priority,
+            @Nullable String name,
+            boolean keepExisting,
+            @Nullable String at) {}
 
+    /** Messages of one name need an order too, or an older one could replace a newer one. */
     static @Nullable String orderKeyOf(String queue, SendOptions options) {
-        return options.group() == null ? null : queue + " group " + options.group();
+        if (options.group() != null) {
+            return queue + " group " + options.group();
+        }
+        return options.name() == null ? null : queue + " name " + options.name();
     }
 
     static String toJson(SendOptions options) {
@@ -49,7 +57,11 @@ record OutboxRow(
                     options.headers(),
                     options.group(),
                     Objects.toString(options.delay(), null),
-                    Objects.toString(options.timeToLive(), null)));
+                    Objects.toString(options.timeToLive(), null),
+                    options.priority(),
+                    options.name(),
+                    options.keepExisting(),
+                    Objects.toString(options.at(), null)));
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("the send options cannot be stored: " + e.getOriginalMessage(), e);
         }
@@ -64,7 +76,11 @@ record OutboxRow(
                     Objects.requireNonNullElse(stored.headers(), Map.of()),
                     stored.group(),
                     stored.delay() == null ? null : Duration.parse(stored.delay()),
-                    stored.timeToLive() == null ? null : Duration.parse(stored.timeToLive()));
+                    stored.timeToLive() == null ? null : Duration.parse(stored.timeToLive()),
+                    stored.priority(),
+                    stored.name(),
+                    stored.keepExisting(),
+                    stored.at() == null ? null : Instant.parse(stored.at()));
         } catch (JsonProcessingException | RuntimeException e) {
             throw new IllegalArgumentException("the column options is invalid: " + e.getMessage(), e);
         }

@@ -5,6 +5,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.RateLimit;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.spring.RaftQueueProperties.Queue;
 import java.time.Duration;
@@ -50,7 +51,7 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
                 entries.put(
                         name,
                         new Entry(provider.queue(name, PayloadCodec.raw()), properties, new CompletableFuture<>()));
-            } catch (IllegalArgumentException e) {
+            } catch (IllegalArgumentException | ArithmeticException e) {
                 throw new SetupException(
                         "raftqueue.queues." + name + " is invalid: " + e.getMessage(), "Correct the property.", e);
             }
@@ -69,6 +70,19 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
         settings = set(settings, queue.timeToLive(), QueueSettings::timeToLive);
         settings = set(settings, queue.keepExpired(), QueueSettings::keepExpired);
         settings = set(settings, queue.deduplicationWindow(), QueueSettings::deduplicationWindow);
+        settings = set(
+                settings,
+                queue.rateLimit(),
+                (before, text) -> before.rateLimit(text.isEmpty() ? null : RateLimit.parse(text)));
+        settings = set(settings, queue.maxLeased(), QueueSettings::maxLeased);
+        settings = set(
+                settings,
+                queue.deadLetterQueue(),
+                (before, name) -> before.deadLetterQueue(name.isEmpty() ? null : name));
+        settings = set(
+                settings,
+                queue.maxMessageBytes(),
+                (before, size) -> before.maxMessageBytes(Math.toIntExact(size.toBytes())));
         return set(settings, queue.paused(), QueueSettings::paused);
     }
 
@@ -125,7 +139,11 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     /** Idempotent, so several threads may do it at once. */
     private void apply(Entry entry) {
         String name = entry.queue().name();
+        String deadLetterQueue = entry.properties().deadLetterQueue();
         try {
+            if (deadLetterQueue != null && !deadLetterQueue.isEmpty()) {
+                provider.queue(deadLetterQueue, PayloadCodec.raw()).configure(unchanged -> unchanged); // creates it
+            }
             entry.queue().configure(current -> change(current, entry.properties()));
             refusals.remove(name);
         } catch (RuntimeException e) {

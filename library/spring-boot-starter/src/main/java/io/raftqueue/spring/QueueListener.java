@@ -45,4 +45,10 @@ public @interface QueueListener {
 
     /** How long the lease is extended while the method runs, such as {@code 5m}. Defaults to 1 h. */
     String maxRun() default "";
+
+    /**
+     * The delays after the first, second and later failures, such as {@code 1s,30s,10m}; the last one repeats. Defaults
+     * to the queue's exponential backoff.
+     */
+    String backoff() default "";
 }

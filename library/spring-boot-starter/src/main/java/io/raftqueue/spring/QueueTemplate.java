@@ -2,6 +2,7 @@ package io.raftqueue.spring;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -26,6 +27,12 @@ public interface QueueTemplate {
      * @throws io.raftqueue.RaftQueueException as {@link RaftQueue#send(Object, SendOptions)} does
      */
     long send(String queue, Object payload, SendOptions options);
+
+    /**
+     * Like {@link #send(String, Object, SendOptions)}, and reports whether the message was stored, replaced another, or
+     * was a duplicate.
+     */
+    SendResult submit(String queue, Object payload, SendOptions options);
 
     /** Like {@link #sendAsync(String, Object, SendOptions)}, without options. */
     default CompletableFuture<Long> sendAsync(String queue, Object payload) {
@@ -58,6 +65,6 @@ public interface QueueTemplate {
      */
     String sendOnCommit(String queue, Object payload, SendOptions options);
 
-    /** Returns a handle with the whole API of a queue, such as its dead letters, that uses this template's codecs. */
+    /** Returns a handle with the whole API of a queue, such as {@code cancel} and its dead letters, that uses this template's codecs. */
     <T> RaftQueue<T> queue(String name, Class<T> type);
 }

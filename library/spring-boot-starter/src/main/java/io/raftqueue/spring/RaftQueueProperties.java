@@ -93,6 +93,10 @@ public record RaftQueueProperties(
      * @param keepExpired Whether expired messages are dead-lettered instead of dropped.
      * @param deduplicationWindow How long idempotency keys are remembered.
      * @param paused Whether deliveries are suspended.
+     * @param rateLimit Maximum rate of deliveries over all instances, such as 10/s, or empty for no limit.
+     * @param maxLeased Maximum number of messages that are handled at once over all instances, or 0 for no limit.
+     * @param deadLetterQueue Queue to which dead letters are moved, or empty for none. It is created if necessary.
+     * @param maxMessageBytes Maximum size of a payload in this queue, or 0 for no limit of its own.
      */
     public record Queue(
             @Nullable Long maxMessages,
@@ -105,5 +109,9 @@ public record RaftQueueProperties(
             @Nullable Duration timeToLive,
             @Nullable Boolean keepExpired,
             @Nullable Duration deduplicationWindow,
-            @Nullable Boolean paused) {}
+            @Nullable Boolean paused,
+            @Nullable String rateLimit,
+            @Nullable Integer maxLeased,
+            @Nullable String deadLetterQueue,
+            @Nullable DataSize maxMessageBytes) {}
 }

@@ -11,6 +11,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
@@ -136,6 +137,9 @@ class ModesTest {
                 "raftqueue.readiness=true",
                 "raftqueue.queues.greetings.lease=5m",
                 "raftqueue.queues.greetings.max-bytes=2MB",
+                "raftqueue.queues.greetings.rate-limit=100/s",
+                "raftqueue.queues.greetings.max-leased=3",
+                "raftqueue.queues.greetings.dead-letter-queue=failed",
                 "raftqueue.queues[Orders.EU].max-deliveries=3");
         assertThat(application.getBean(QueueProvider.class)).isInstanceOf(RaftQueueClient.class);
         await().until(() -> readiness(application) == ReadinessState.REFUSING_TRAFFIC);
@@ -148,7 +152,10 @@ class ModesTest {
                     .isEqualTo(QueueSettings.DEFAULTS
                             .maxMessages(7)
                             .lease(Duration.ofMinutes(5))
-                            .maxBytes(2 << 20));
+                            .maxBytes(2 << 20)
+                            .rateLimit(RateLimit.perSecond(100))
+                            .maxLeased(3)
+                            .deadLetterQueue("failed"));
             await().until(() -> node.queueStats("Orders.EU") != null);
             await().until(() -> readiness(application) == ReadinessState.ACCEPTING_TRAFFIC);
             application.close();
@@ -242,6 +249,7 @@ class ModesTest {
             servers=localhost:1 token=a token-file=b                          | Both raftqueue.token
             servers=localhost:1 drain=-1s                                     | raftqueue.drain is negative
             servers=localhost:1 queues.orders.lease=13h                       | raftqueue.queues.orders is invalid: lease
+            servers=localhost:1 queues.orders.rate-limit=fast                 | rateLimit cannot be
             servers=localhost:1 queues.orders.max-delivery=3                  | raftqueue.queues.orders.max-delivery
             """)
     void aMistakeIsRefusedByName(String properties, String message) {

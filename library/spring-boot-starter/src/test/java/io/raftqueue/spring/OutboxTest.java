@@ -11,6 +11,7 @@ import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
@@ -18,6 +19,7 @@ import io.raftqueue.spring.Applications.StarterOnly;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -154,6 +156,43 @@ class OutboxTest {
         assertThat(payloads("keyed")).containsExactly("once");
         assertThat(node.queueStats("delayed").delayed()).isEqualTo(1);
         await().until(() -> payloads("expiring").isEmpty());
+    }
+
+    @Test
+    void prioritiesNamesAndTimesAreKept() {
+        QueueTemplate queues = start();
+        Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
+        commit(() -> {
+            queues.sendOnCommit("jobs", "bulk");
+            queues.sendOnCommit("jobs", "urgent", NONE.priority(9));
+            queues.sendOnCommit("reminders", "first", NONE.name("r-17").at(tomorrow));
+            queues.sendOnCommit("reminders", "moved", NONE.name("r-17").at(tomorrow));
+            queues.sendOnCommit("reminders", "ignored", NONE.name("r-17").keepExisting(true));
+        });
+        awaitRelayed();
+        assertThat(rows("true")).isZero();
+        assertThat(queue("jobs").poll()).isEqualTo("urgent");
+        assertThat(queue("reminders").find("r-17").message().payload()).isEqualTo("moved");
+        assertThat(node.queueStats("reminders").delayed()).isEqualTo(1);
+        assertThat(queues.submit("reminders", "again", NONE.name("r-17")).status())
+                .isEqualTo(SendResult.Status.REPLACED);
+
+        for (SendOptions impossible : List.of(
+                NONE.keepExisting(true),
+                NONE.at(Instant.now().plus(Duration.ofDays(400))),
+                NONE.at(tomorrow).timeToLive(Duration.ofHours(1)))) {
+            assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("jobs", "never", impossible)))
+                    .isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    @Test
+    void aRowThatExceedsTheLimitOfItsQueueIsParked() {
+        QueueTemplate queues = start("raftqueue.queues.orders.max-message-bytes=5B");
+        commit(() -> List.of("1", "too large", "2").forEach(payload -> queues.sendOnCommit("orders", payload)));
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("1", "2");
+        assertThat(rows("error LIKE '%MessageTooLargeException%'")).isEqualTo(1);
     }
 
     @Test

@@ -74,7 +74,7 @@ class QueueListenerTest {
             received.add(bytes);
         }
 
-        @QueueListener("failing")
+        @QueueListener(value = "failing", backoff = "0s, 10ms")
         void failing(String text) throws IOException {
             throw new IOException("the partner is down");
         }
@@ -92,7 +92,8 @@ class QueueListenerTest {
                 TEMPORARY,
                 "shop.queue=orders",
                 "raftqueue.drain=7s",
-                "raftqueue.queues.failing.max-deliveries=1",
+                "raftqueue.queues.failing.max-deliveries=3",
+                "raftqueue.queues.failing.retry-delay=5m",
                 "raftqueue.queues.batches.max-deliveries=5",
                 "raftqueue.queues.batches.retry-delay=5m");
         QueueTemplate queues = application.getBean(QueueTemplate.class);
