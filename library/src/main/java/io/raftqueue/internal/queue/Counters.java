@@ -44,19 +44,20 @@ final class Counters {
     }
 
     /**
-     * @param firstId the first id of the queue's range, an exclusive upper bound on the number of messages taken
+     * @param takenBound an exclusive upper bound on the number of messages taken
      */
-    static Counters read(WireReader in, long firstId) {
+    static Counters read(WireReader in, long takenBound) {
         var counters = new Counters();
-        counters.taken = in.getVarint(0, firstId - 1, "taken");
+        counters.taken = in.getVarint(0, takenBound - 1, "taken");
         counters.purged = in.getVarint(0, Long.MAX_VALUE - counters.taken, "purged");
         counters.refused = in.getVarint(0, Long.MAX_VALUE, "refused");
         return counters;
     }
 
-    void readLevel5(WireReader in, MessageIdRange range) {
+    void readLevel5(WireReader in, MessageIdRange range, int level) {
         putBack = in.getVarint(0, Long.MAX_VALUE, "put back");
-        acked = in.getVarint(0, range.firstId() - 1, "acked");
+        // From level 7 on, messages with a priority overtake the range.
+        acked = in.getVarint(0, (level < CommandCodec.LEVEL_7 ? range.firstId() : range.nextId()) - 1, "acked");
         redelivered = in.getVarint(0, Long.MAX_VALUE, "redelivered");
         deadLettered = in.getVarint(0, Long.MAX_VALUE, "dead-lettered");
         expired = in.getVarint(0, range.nextId() - 1, "expired");

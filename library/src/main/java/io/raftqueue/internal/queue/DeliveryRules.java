@@ -34,8 +34,7 @@ final class DeliveryRules {
     private final ChangeRuns runs;
     private final LongSupplier deadLetterCount;
 
-    /** See {@link Rules#recordsFailures}. */
-    private final boolean recordsFailures;
+    private final Rules rules;
 
     /** See {@link Rules.Limits#maxExpirations}. */
     private final int limit;
@@ -66,7 +65,7 @@ final class DeliveryRules {
         this.uids = uids;
         this.runs = runs;
         this.deadLetterCount = deadLetters;
-        this.recordsFailures = rules.recordsFailures();
+        this.rules = rules;
         this.limit = rules.limits().maxExpirations();
     }
 
@@ -277,7 +276,8 @@ final class DeliveryRules {
                 queue.remove(message, true, runs);
                 return true;
             }
-            return queue.tracked.find(delivery.id()) == null && queue.wasAckedBy(delivery.id(), delivery.entry());
+            return queue.tracked.find(delivery.id()) == null
+                    && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
         });
     }
 
@@ -491,13 +491,13 @@ final class DeliveryRules {
 
     /** Counts the end of a lease as a failure. A nack that follows the expiry of its lease is not counted again. */
     private void countFailure(QueueData queue, TrackedMessage message) {
-        if (recordsFailures && message.state == StoredState.LEASED) {
+        if (rules.recordsFailures() && message.state == StoredState.LEASED) {
             queue.counters.failed++;
         }
     }
 
     private long diedAt() {
-        return recordsFailures ? time : 0;
+        return rules.recordsFailures() ? time : 0;
     }
 
     private void deadLetter(QueueData queue, TrackedMessage message, StoredState reason) {

@@ -50,9 +50,13 @@ final class MessageIdRange {
         skipLeadingHoles();
     }
 
-    /** Whether the id precedes the range and was not skipped, so that a message may have had it. */
-    boolean hasPassed(long id) {
-        return id < firstId && skipped.nextAbsent(id) == id;
+    /**
+     * Whether a message with this id may have been delivered: it is not in the range, and was not skipped.
+     *
+     * @param overtaking whether messages can be delivered before the first of the range, as with priorities
+     */
+    boolean hasPassed(long id, boolean overtaking) {
+        return (id < firstId || (overtaking && id < nextId() && !has(id))) && skipped.nextAbsent(id) == id;
     }
 
     /** Returns the position of the id in the backlog. */

@@ -186,8 +186,8 @@ final class QueueData {
     }
 
     /** Whether the message with this id was taken and may be returned. */
-    private boolean isReturnable(long id) {
-        return range.hasPassed(id)
+    private boolean isReturnable(long id, Rules rules) {
+        return range.hasPassed(id, rules.restoresScheduling())
                 && returnable.contains(id)
                 && id >= nextBody() - sent()
                 && counters.taken > 0
@@ -197,7 +197,7 @@ final class QueueData {
     /** Returns a taken message to its original position. The result is null if the message cannot be returned. */
     @Nullable
     TrackedMessage putBack(long id, MessageBody message, int slot, BatchContext batch) {
-        if (!isReturnable(id)) {
+        if (!isReturnable(id, batch.queues.rules())) {
             return null;
         }
         long body = bodies.secondary.add(slot, batch.uids, batch.runs);
@@ -382,8 +382,8 @@ final class QueueData {
     }
 
     /** Whether the message was removed by an ack of this delivery. */
-    boolean wasAckedBy(long id, long entry) {
-        return range.hasPassed(id) && settled.wasAckedBy(uid, id, entry);
+    boolean wasAckedBy(long id, long entry, Rules rules) {
+        return range.hasPassed(id, rules.restoresScheduling()) && settled.wasAckedBy(uid, id, entry);
     }
 
     /** Deletes a message from the range. Returns false if the range does not contain it. */
@@ -622,7 +622,7 @@ final class QueueData {
         int level = queues.level();
         long uid = in.getVarint(1, queues.nextUid() - 1, "queue uid");
         long firstId = in.getVarint(1, Long.MAX_VALUE, "first id");
-        Counters counters = Counters.read(in, firstId);
+        Counters counters = Counters.read(in, level < CommandCodec.LEVEL_7 ? firstId : Long.MAX_VALUE);
         ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL.read(in, 1);
         Backlog backlog = Backlog.read(in, level, queues.bucketBudget);
         if (firstId + backlog.messages() < firstId) {
@@ -667,7 +667,7 @@ final class QueueData {
             @Nullable InterimLevels interim) {
         ReturnableIds returnable = ReturnableIds.read(
                 in, uid, range.firstId(), queues.rules().usesRuns(), interim == null ? null : queues.recentTakes);
-        counters.readLevel5(in, range);
+        counters.readLevel5(in, range, queues.level());
         long nextId = range.nextId();
         MessageBodies bodies = MessageBodies.read(in, uid, range, queues.nextUid(), queues.level());
         TrackedMessages tracked = TrackedMessagesCodec.read(in, uid, nextId, bodies, queues.level());

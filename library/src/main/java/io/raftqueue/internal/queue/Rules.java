@@ -20,7 +20,8 @@ package io.raftqueue.internal.queue;
  * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
  * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes, among the keys of
  *     earlier levels
- * @param restoresScheduling whether a returned message gets its priority and name back from its reserved headers
+ * @param restoresScheduling whether messages have priorities and names: a returned message gets them back from its
+ *     reserved headers, and may have overtaken older messages
  * @param recordsCreation whether a queue records when it was created
  * @param limits identical at all levels
  */
