@@ -12,21 +12,24 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * The transactional outbox pattern: writes a row to a database and sends a message about it.
  *
  * <ol>
  * <li>One transaction writes the order, and writes the message to an outbox table.
- * <li>The program sends each outbox row with the row's id as its idempotency key, and then deletes the row. After a
- *     crash in between, it sends the message again, and the queue deduplicates it.
- * <li>The consumer writes its result and the message id in one transaction, and then acknowledges. After a crash in
- *     between, the message is redelivered, and the consumer finds the id.
+ * <li>The program sends each outbox row, and then deletes it. After a crash in between, it sends the row again. The row's
+ *     id is the idempotency key, so the queue drops the repeat unless the downtime outlasted its deduplication window.
+ * <li>The consumer writes its result and the row's id in one transaction, and then acknowledges. By that id it recognizes
+ *     a repeat of any age, and a redelivery.
  * </ol>
  *
  * <pre>java -cp examples/target/examples.jar io.raftqueue.examples.Outbox [DIRECTORY]</pre>
  */
 public final class Outbox {
+    private static final String OUTBOX_ID = "outbox-id";
+
     private Outbox() {}
 
     /** Takes three orders, sends a message about each, and handles the messages. */
@@ -53,16 +56,16 @@ public final class Outbox {
         try (Statement sql = shop.createStatement()) {
             sql.execute("create table if not exists orders(id identity, customer varchar)");
             sql.execute("create table if not exists outbox(id identity, text varchar)");
-            sql.execute("create table if not exists written(message bigint primary key, text varchar)");
+            sql.execute("create table if not exists written(outbox_id bigint primary key, text varchar)");
         }
-        shop.commit();
+        commit(shop);
     }
 
     /** Writes the order and its outbox message atomically. */
     static void takeOrder(Connection shop, String customer) throws SQLException {
         update(shop, "insert into orders(customer) values (?)", customer);
         update(shop, "insert into outbox(text) values (?)", "Dear " + customer + ", your order is here.");
-        shop.commit();
+        commit(shop);
     }
 
     /** Sends the messages in the outbox. Safe to call again after a crash at any point. */
@@ -70,11 +73,14 @@ public final class Outbox {
         try (Statement sql = shop.createStatement();
                 ResultSet rows = sql.executeQuery("select id, text from outbox order by id")) {
             while (rows.next()) {
-                mails.send(rows.getString(2), SendOptions.none().key("outbox-" + rows.getLong(1)));
+                String id = Long.toString(rows.getLong(1));
+                mails.send(
+                        rows.getString(2),
+                        SendOptions.none().key("outbox-" + id).header(OUTBOX_ID, id));
                 update(shop, "delete from outbox where id = ?", rows.getLong(1));
             }
         }
-        shop.commit();
+        commit(shop);
     }
 
     /** Handles one message idempotently. Returns false if there is none. */
@@ -83,10 +89,19 @@ public final class Outbox {
             if (mail == null) {
                 return false;
             }
-            update(shop, "merge into written(message, text) key(message) values (?, ?)", mail.id(), mail.payload());
-            shop.commit();
+            String outboxId = Objects.requireNonNull(mail.message().headers().get(OUTBOX_ID));
+            update(shop, "merge into written key(outbox_id) values (?, ?)", outboxId, mail.payload());
+            commit(shop);
             mail.ack();
             return true;
+        }
+    }
+
+    /** H2 returns from a commit before it is on disk. What follows, a send or an ack, must not outlive it. */
+    private static void commit(Connection shop) throws SQLException {
+        shop.commit();
+        try (Statement sql = shop.createStatement()) {
+            sql.execute("checkpoint sync");
         }
     }
 

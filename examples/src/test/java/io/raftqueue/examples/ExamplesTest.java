@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.MessageState;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -21,6 +23,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -75,15 +78,19 @@ class ExamplesTest {
     }
 
     private Process startProcess(Class<?> program, String argument) throws IOException {
+        return processOf(program, argument)
+                .redirectOutput(directory.resolve("printed").toFile())
+                .start();
+    }
+
+    private static ProcessBuilder processOf(Class<?> program, String argument) {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
                         System.getProperty("java.class.path"),
                         program.getName(),
                         argument)
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("printed").toFile())
-                .start();
+                .redirectErrorStream(true);
     }
 
     private List<String> sendOrders() throws Exception {
@@ -177,13 +184,7 @@ class ExamplesTest {
                 RaftQueue<String> mails = queue()) {
             Outbox.createTables(shop);
             Outbox.takeOrder(shop, "Ada");
-            Connection crashing = (Connection) Proxy.newProxyInstance(
-                    getClass().getClassLoader(), new Class<?>[] {Connection.class}, (self, method, arguments) -> {
-                        if (method.getName().equals("commit")) {
-                            throw new SQLException("the process crashes here");
-                        }
-                        return method.invoke(shop, arguments);
-                    });
+            Connection crashing = crashingAtCommit(shop);
             assertThatThrownBy(() -> Outbox.sendOutbox(crashing, mails)).isInstanceOf(SQLException.class);
             shop.rollback();
             assertThat(mails.size()).as("sent, and still in the outbox").isEqualTo(1);
@@ -197,6 +198,55 @@ class ExamplesTest {
             assertThat(Outbox.readMail(shop, mails)).isFalse();
             assertThat(Outbox.count(shop, "written")).isEqualTo(1);
         }
+    }
+
+    private Connection crashingAtCommit(Connection shop) {
+        return (Connection) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Connection.class}, (self, method, arguments) -> {
+                    if (method.getName().equals("commit")) {
+                        throw new SQLException("the process crashes here");
+                    }
+                    return method.invoke(shop, arguments);
+                });
+    }
+
+    @Test
+    void outboxReceiverRecognizesARepeatAfterTheKeyHasExpired() throws Exception {
+        try (Connection shop = DriverManager.getConnection("jdbc:h2:mem:downtime");
+                RaftQueue<String> mails = queue()) {
+            mails.configure(settings -> settings.deduplicationWindow(Duration.ZERO)); // any downtime is longer
+            Outbox.createTables(shop);
+            Outbox.takeOrder(shop, "Ada");
+            assertThatThrownBy(() -> Outbox.sendOutbox(crashingAtCommit(shop), mails))
+                    .isInstanceOf(SQLException.class);
+            shop.rollback();
+            Outbox.sendOutbox(shop, mails);
+
+            assertThat(Outbox.readMail(shop, mails)).isTrue();
+            assertThat(Outbox.readMail(shop, mails)).as("it was sent twice").isTrue();
+            assertThat(Outbox.count(shop, "written")).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void killedOutboxLosesNothing() throws Exception {
+        Process first = processOf(Outbox.class, directory.toString()).start();
+        try (BufferedReader lines = first.inputReader(StandardCharsets.UTF_8)) {
+            boolean written = lines.lines().anyMatch(line -> line.endsWith("so far: 2"));
+            first.destroyForcibly(); // kill -9
+            assertThat(written).isTrue();
+        }
+        assertThat(first.waitFor(30, TimeUnit.SECONDS)).isTrue();
+
+        // The lease of a mail that was in progress may still last.
+        try (RaftQueue<String> mails = queue()) {
+            mails.inspect(Set.of(MessageState.LEASED), 0, 3)
+                    .forEach(mail -> mails.release(mail.message().id()));
+        }
+        assertThat(outputOf(() -> Outbox.main(new String[] {directory.toString()}))
+                        .strip())
+                .endsWith("so far: 6");
     }
 
     @Test

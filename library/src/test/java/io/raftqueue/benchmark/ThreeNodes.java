@@ -39,6 +39,10 @@ final class ThreeNodes implements AutoCloseable {
         }
     }
 
+    List<RaftNode> all() {
+        return nodes;
+    }
+
     RaftNode leader() {
         return node(true);
     }

@@ -1,10 +1,13 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,11 +15,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** On a small heap, a batch of the default maximum size is larger than every network buffer and log cache. */
+/** Nodes with a small heap. There, a batch of the default maximum size is larger than every network buffer and log cache. */
 class SmallHeapIT {
     private static final List<byte[]> BATCH = Collections.nCopies(16, new byte[1_000_000]);
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
@@ -70,5 +75,50 @@ class SmallHeapIT {
                     .until(() -> node.get("/queues/large").json().path("depth").asInt() == 4 * BATCH.size());
             assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
         }
+    }
+
+    /** Urgent messages that are consumed leave gaps between the waiting bulk, which take heap too. */
+    @Test
+    @Tag("slow")
+    void prioritiesAndNamesAreRefusedBeforeTheHeapIsFull() throws Exception {
+        NodeProcess node = processes
+                .start(cluster.commandLine(0), Map.of(), List.of("-Xmx64m"))
+                .awaitLine("node01 is leader of .*");
+        try (RaftQueueClient client = RaftQueueClient.builder()
+                .to("http://" + cluster.httpAddress(0))
+                .timeout(TIMEOUT)
+                .open()) {
+            RaftQueue<String> named = client.queue("named", PayloadCodec.string());
+            var next = new AtomicInteger();
+            List<String> batch = Collections.nCopies(2_000, "x");
+            assertRefusedInTime(() ->
+                    named.sendAll(batch, payload -> SendOptions.none().name("n" + next.incrementAndGet())));
+            assertThat(named.size()).isGreaterThan(50_000);
+            named.purge();
+
+            RaftQueue<String> mixed = client.queue("mixed", PayloadCodec.string());
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .until(() -> mixed.send("x", SendOptions.none().priority(1)) > 0);
+            assertRefusedInTime(() -> {
+                mixed.sendAll(batch, payload -> SendOptions.none().priority(next.incrementAndGet() % 2));
+                for (int taken = 0; taken < batch.size() / 2; ) {
+                    taken += mixed.poll(batch.size() / 2 - taken, TIMEOUT).size();
+                }
+            });
+            assertThat(mixed.size()).isGreaterThan(100_000);
+            mixed.send("plain messages are still accepted");
+        }
+        assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
+    }
+
+    private static void assertRefusedInTime(ThrowingCallable step) {
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 1_000; i++) {
+                        step.call();
+                    }
+                })
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("half of this node's heap");
     }
 }

@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
 import io.raftqueue.internal.wire.WireWriter;
@@ -54,8 +55,14 @@ class ClientProtocolTest {
                                 2,
                                 null,
                                 new ClientRequest.AwaitLease(
-                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w"), 5)),
-                        "02 00 08 07 03 0171 08 09 00 0a 0177 05"));
+                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0), 5)),
+                        "02 00 08 07 03 0171 08 09 00 0a 0177 01 05"),
+                Arguments.of(
+                        new Envelope(2, null, new ClientRequest.Select("q", new Selection.Named("n"))),
+                        "02 00 09 0171 016e"),
+                Arguments.of(
+                        new Envelope(2, null, new ClientRequest.Select("q", new Selection.InDeliveryOrder(9, 17, 5))),
+                        "02 00 0a 0171 09 11 05"));
     }
 
     private static byte[] bytes(String hex) {

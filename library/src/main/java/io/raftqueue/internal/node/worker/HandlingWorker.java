@@ -465,7 +465,13 @@ final class HandlingWorker<T> implements Worker {
     // Control
 
     void start() {
-        report(WorkerMachine::start);
+        boolean mayBeLimited = queue.limitsDeliveries() || queue.maxDeliveries() < 0;
+        report((machine, now) -> {
+            if (mayBeLimited) {
+                machine.deferPrefetch();
+            }
+            machine.start(now);
+        });
     }
 
     @Override

@@ -163,6 +163,11 @@ final class WorkerMachine<M extends HeldMessage> {
 
     // Events from the user
 
+    /** Prefetches nothing until the first response, which says how much the queue allows. Call it before the start. */
+    void deferPrefetch() {
+        prefetch.onLimits(-1, 0);
+    }
+
     void start(long now) {
         advance(now);
     }
