@@ -32,7 +32,9 @@ class OutboxConfiguration {
         if (outbox.pollInterval().toMillis() < 1) {
             throw new SetupException("raftqueue.outbox.poll-interval is too short.", "Set it to 1ms or more.");
         }
-        var table = new OutboxTable(dataSource, outbox.table());
+        // A live relay is silent only while it waits for a send.
+        var table =
+                new OutboxTable(dataSource, outbox.table(), properties.timeout().plusSeconds(20));
         var relay = new OutboxRelay(table, provider, configurer, outbox.batchSize(), outbox.pollInterval());
         return new JdbcOutbox(table, relay, outbox.createTable());
     }

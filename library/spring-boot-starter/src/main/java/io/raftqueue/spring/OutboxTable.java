@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.DataAccessException;
@@ -46,14 +48,18 @@ final class OutboxTable {
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final TransactionTemplate transactions;
+    private final Duration idleTimeout;
+    private volatile @Nullable String databaseName;
 
-    OutboxTable(DataSource dataSource, String name) {
+    /** @param idleTimeout how long a relay may be silent before it loses its row locks */
+    OutboxTable(DataSource dataSource, String name, Duration idleTimeout) {
         if (!name.matches("([A-Za-z_]\\w*\\.)?[A-Za-z_]\\w*")) {
             throw new SetupException(
                     "raftqueue.outbox.table is \"" + name + "\".",
                     "Use letters, digits and underscores, as in outbox or shop.outbox.");
         }
         this.name = name;
+        this.idleTimeout = idleTimeout;
         this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
         this.transactions = new TransactionTemplate(new JdbcTransactionManager(dataSource));
@@ -61,8 +67,13 @@ final class OutboxTable {
     }
 
     String databaseName() {
-        return Objects.requireNonNull(jdbc.execute((ConnectionCallback<String>)
-                connection -> connection.getMetaData().getDatabaseProductName()));
+        String known = databaseName;
+        if (known == null) {
+            known = Objects.requireNonNull(jdbc.execute((ConnectionCallback<String>)
+                    connection -> connection.getMetaData().getDatabaseProductName()));
+            databaseName = known;
+        }
+        return known;
     }
 
     /** Makes sure that the table exists. If it does, no DDL runs, so the user needs no privilege for it. */
@@ -134,7 +145,14 @@ final class OutboxTable {
 
     /** Runs work in a transaction of its own, which holds the locks of {@link #claim}. */
     boolean inTransaction(BooleanSupplier work) {
-        return Boolean.TRUE.equals(transactions.execute(status -> work.getAsBoolean()));
+        return Boolean.TRUE.equals(transactions.execute(status -> {
+            // Otherwise a machine that freezes or loses power holds its rows until TCP keepalive notices, for hours.
+            if (databaseName().equals("PostgreSQL")) {
+                jdbc.execute("SET LOCAL idle_in_transaction_session_timeout = "
+                        + Math.min(idleTimeout.toMillis(), Integer.MAX_VALUE));
+            }
+            return work.getAsBoolean();
+        }));
     }
 
     /**

@@ -357,7 +357,7 @@ class OutboxTest {
     void threeInstancesCanCreateTheTableAtOnce() throws Exception {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS shop");
         for (int round = 0; round < 10; round++) {
-            var table = new OutboxTable(dataSource, "shop.outbox" + round);
+            var table = new OutboxTable(dataSource, "shop.outbox" + round, Duration.ofMinutes(1));
             inParallel(instance -> table.prepare(true));
             assertThat(table.claim(1, Set.of("excluded"))).isEmpty();
         }

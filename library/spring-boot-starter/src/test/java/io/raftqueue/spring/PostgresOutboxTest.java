@@ -1,9 +1,19 @@
 package io.raftqueue.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.simulation.Postgres;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -22,6 +32,28 @@ class PostgresOutboxTest extends OutboxTest {
         if (postgres != null) {
             postgres.close();
         }
+    }
+
+    @Test
+    void aFrozenRelayLosesItsRows() {
+        var dataSource = new DriverManagerDataSource(postgres.url());
+        var frozen = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofSeconds(2));
+        var other = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
+        frozen.prepare(true);
+        frozen.insert(
+                "orders",
+                new EncodedPayload(new byte[1], "text/plain"),
+                SendOptions.none().key("A-1"));
+        var takenOver = new AtomicBoolean();
+        assertThatThrownBy(() -> frozen.inTransaction(() -> {
+                    assertThat(frozen.claim(1, Set.of())).hasSize(1);
+                    await().until(() ->
+                            other.inTransaction(() -> !other.claim(1, Set.of()).isEmpty()));
+                    takenOver.set(true);
+                    return true;
+                }))
+                .hasStackTraceContaining("PSQLException");
+        assertThat(takenOver).isTrue();
     }
 
     @Override

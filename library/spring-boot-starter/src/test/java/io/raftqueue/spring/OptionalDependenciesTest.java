@@ -1,0 +1,72 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+
+/** An application without a web server or a database, in a JVM that lacks the starter's optional dependencies. */
+class OptionalDependenciesTest {
+    private static final String JDBC = "jdbc|spring-tx|transaction|persistence|-sql-|Hikari|h2-|postgresql|tracing";
+    private static final String ACTUATOR = "actuator|health|micrometer-(core|metrics|jakarta|registry)";
+
+    @TempDir
+    Path directory;
+
+    @EnableAutoConfiguration
+    static class Consumer {
+        private static volatile Thread main;
+
+        public static void main(String[] arguments) {
+            main = Thread.currentThread();
+            SpringApplication.run(Consumer.class, arguments)
+                    .getBean(QueueTemplate.class)
+                    .send("jobs", "job");
+        }
+
+        @QueueListener("jobs")
+        void run(String job) throws InterruptedException {
+            main.join();
+            System.out.println("handled after main returned");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {JDBC, JDBC + "|" + ACTUATOR})
+    void runsUntilItIsTerminated(String absent) throws Exception {
+        String classPath = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .filter(entry -> !Pattern.compile(absent)
+                        .matcher(new File(entry).getName())
+                        .find())
+                .collect(Collectors.joining(File.pathSeparator));
+        Path log = directory.resolve("log");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djava.io.tmpdir=" + directory,
+                        "-cp",
+                        classPath,
+                        Consumer.class.getName(),
+                        "--" + Applications.TEMPORARY)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            await().until(() -> !process.isAlive() || Files.readString(log).contains("handled after main returned"));
+            process.destroy();
+            assertThat(process.waitFor()).as(Files.readString(log)).isEqualTo(143);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}
