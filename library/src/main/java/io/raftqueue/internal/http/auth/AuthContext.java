@@ -2,28 +2,13 @@ package io.raftqueue.internal.http.auth;
 
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The part of a request that {@link AccessControl} reads and updates. */
-public interface AuthContext {
+public interface AuthContext extends RequestHead {
     Uri uri();
 
     /** Describes the request for the audit log: method, path and, if these do not imply it, the action. */
     String summary();
-
-    /** Returns the path as the client sent it. */
-    String rawPath();
-
-    /** Returns the query as the client sent it; empty if there is none. */
-    String rawQuery();
-
-    /** Returns all values of a repeatable header. */
-    List<String> headers(String name);
-
-    /** Returns the first value of a header, or null. */
-    @Nullable
-    String header(String name);
 
     byte[] body();
 

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 public interface RequestSignature {
     /** Returns the client that the headers name, or null if they name none. Called before the body is read. */
     @Nullable
-    Client identify(AuthContext call, AccessList list);
+    Client identify(RequestHead head, AccessList list);
 
     /** Whether the client that {@link #identify} returned has signed this request with this body. */
-    boolean covers(AuthContext call, byte[] body);
+    boolean covers(RequestHead head, byte[] body);
 
     /** Explains why one of the two steps failed. */
     Problem.Rejection rejection();

@@ -4,7 +4,7 @@ import io.raftqueue.internal.access.AccessKey;
 import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.http.Problem;
-import io.raftqueue.internal.http.auth.AuthContext;
+import io.raftqueue.internal.http.auth.RequestHead;
 import io.raftqueue.internal.http.auth.RequestSignature;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -30,16 +30,22 @@ final class SignatureV4 implements RequestSignature {
     private static final Pattern SPACES = Pattern.compile("[ \t]+");
     private static final String REMEDY = ": \"queue token NAME ROLES --sqs\" on a node creates credentials";
 
+    private final Instant now;
     private @Nullable Authorization authorization;
     private String timestamp = "";
     private String secret = "";
     private @Nullable SqsException failure;
 
+    /** @param now when the request arrived */
+    SignatureV4(Instant now) {
+        this.now = now;
+    }
+
     @Override
-    public @Nullable Client identify(AuthContext call, AccessList list) {
+    public @Nullable Client identify(RequestHead head, AccessList list) {
         try {
-            Authorization parsed = parse(call);
-            timestamp = checkedTimestamp(call, parsed);
+            Authorization parsed = parse(head);
+            timestamp = checkedTimestamp(head, parsed);
             String token = list.tokenOf(parsed.accessKey());
             if (token == null) {
                 throw SqsError.INVALID_CLIENT_TOKEN_ID.exception(
@@ -54,8 +60,8 @@ final class SignatureV4 implements RequestSignature {
         }
     }
 
-    private static Authorization parse(AuthContext call) {
-        String header = call.header("Authorization");
+    private static Authorization parse(RequestHead head) {
+        String header = head.header("Authorization");
         if (header == null || !header.startsWith(Authorization.ALGORITHM)) {
             throw unsigned();
         }
@@ -71,14 +77,14 @@ final class SignatureV4 implements RequestSignature {
                 || !parsed.signedHeaders().stream().allMatch(name -> name.equals(name.toLowerCase(Locale.ROOT)))) {
             // Repeating a long header would make the text to hash far longer than the request.
             throw mismatch("SignedHeaders must name each header once, in lower case");
-        } else if (call.header(SqsApi.TARGET) != null && !parsed.signedHeaders().contains("x-amz-target")) {
+        } else if (head.header(SqsApi.TARGET) != null && !parsed.signedHeaders().contains("x-amz-target")) {
             throw mismatch("the " + SqsApi.TARGET + " header must be signed, because it names the action");
         }
         return parsed;
     }
 
-    private static String checkedTimestamp(AuthContext call, Authorization parsed) {
-        String text = String.valueOf(call.header("X-Amz-Date"));
+    private String checkedTimestamp(RequestHead head, Authorization parsed) {
+        String text = String.valueOf(head.header("X-Amz-Date"));
         Instant signedAt;
         try {
             signedAt = TIMESTAMP.parse(text, Instant::from);
@@ -88,7 +94,6 @@ final class SignatureV4 implements RequestSignature {
         if (!text.startsWith(parsed.date() + "T")) {
             throw mismatch("the date of the credential is not that of X-Amz-Date");
         }
-        Instant now = Instant.now();
         if (Duration.between(signedAt, now).abs().compareTo(MAX_SKEW) > 0) {
             throw SqsError.REQUEST_EXPIRED.exception("the request was signed at " + signedAt + ", more than "
                     + MAX_SKEW.toMinutes() + " minutes from this node's time, " + now + ": check both clocks");
@@ -97,7 +102,7 @@ final class SignatureV4 implements RequestSignature {
     }
 
     @Override
-    public boolean covers(AuthContext call, byte[] body) {
+    public boolean covers(RequestHead head, byte[] body) {
         Authorization signed = authorization;
         if (signed == null) {
             return false;
@@ -111,7 +116,7 @@ final class SignatureV4 implements RequestSignature {
                 Authorization.ALGORITHM,
                 timestamp,
                 signed.scope(),
-                Digests.sha256Hex(utf8(canonicalRequest(call, signed.signedHeaders(), body))));
+                Digests.sha256Hex(utf8(canonicalRequest(head, signed.signedHeaders(), body))));
         String expected = HexFormat.of().formatHex(AccessKey.hmac(key, toSign));
         if (MessageDigest.isEqual(utf8(expected), utf8(signed.signature()))) {
             return true;
@@ -122,14 +127,14 @@ final class SignatureV4 implements RequestSignature {
     }
 
     /** The body is always hashed here: a hash that the client declares in a header proves nothing. */
-    private static String canonicalRequest(AuthContext call, List<String> signedHeaders, byte[] body) {
+    private static String canonicalRequest(RequestHead head, List<String> signedHeaders, byte[] body) {
         var text = new StringBuilder("POST\n");
-        text.append(call.rawPath().replace("%", "%25")).append('\n');
-        text.append(canonicalQuery(call.rawQuery())).append('\n');
+        text.append(head.rawPath().replace("%", "%25")).append('\n');
+        text.append(canonicalQuery(head.rawQuery())).append('\n');
         for (String name : signedHeaders) {
             text.append(name).append(':');
             String separator = "";
-            for (String value : call.headers(name)) {
+            for (String value : head.headers(name)) {
                 text.append(separator).append(SPACES.matcher(value.strip()).replaceAll(" "));
                 separator = ",";
             }

@@ -39,14 +39,13 @@ public record SqsApi(RaftNode node) implements Protocol {
             return SqsExchange.json(server, queues, target.substring(TARGET_PREFIX.length()))
                     .route(BODY_BYTES);
         }
-        if (!startsWith(header.apply("Content-Type"), FORM)) {
-            return null;
-        }
-        if (startsWith(header.apply("Authorization"), Authorization.ALGORITHM)) {
+        String type = header.apply("Content-Type");
+        boolean form = startsWith(type, FORM);
+        if ((form || type == null) && startsWith(header.apply("Authorization"), Authorization.ALGORITHM)) {
             return SqsExchange.signedForm(server, queues).route(BODY_BYTES);
         }
         // Only its body tells whether an unsigned form is SQS, and the server reads little from unknown clients.
-        return !server.accessControl().hasAccessFile() || isSmall(header.apply("Content-Length"))
+        return form && (!server.accessControl().hasAccessFile() || isSmall(header.apply("Content-Length")))
                 ? SqsExchange.unsignedForm(server, queues).route(server.routes().bodyLimit())
                 : null;
     }

@@ -13,6 +13,7 @@ import io.raftqueue.internal.http.server.Route;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -47,7 +48,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
         this.target = target;
         this.recognized = recognized;
         this.wire = target == null ? XmlWriter.INSTANCE : JsonWriter.INSTANCE;
-        this.signature = recognized ? new SignatureV4() : null;
+        this.signature = recognized ? new SignatureV4(Instant.now()) : null;
     }
 
     static SqsExchange json(Protocol.Context server, RawQueues queues, String action) {

@@ -190,6 +190,9 @@ class SqsAccessTest {
         String withQuery = path + "?b=1&a-b=2&a=3";
         assertThat(post(withQuery, signed("admin", withQuery, form, Duration.ZERO, FORM), form))
                 .containsOnlyOnce("<Body>");
+        String untyped = "Action=ListQueueTags";
+        assertThat(post(path, signed("admin", path, untyped, Duration.ZERO), untyped))
+                .contains("ListQueueTagsResult");
     }
 
     @Test

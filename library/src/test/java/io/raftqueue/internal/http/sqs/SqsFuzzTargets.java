@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.AccessKey;
 import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.access.Token;
 import io.raftqueue.internal.http.ResponseBuffer;
+import io.raftqueue.internal.http.auth.RequestHead;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.QueueMetadata;
@@ -14,6 +15,8 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,6 +27,7 @@ import java.util.stream.Stream;
 import javax.xml.stream.XMLInputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamReader;
+import org.jspecify.annotations.Nullable;
 
 /** Fuzz targets for the readers of SQS requests. What a reader accepts is also validated, stored and written back. */
 public final class SqsFuzzTargets {
@@ -57,27 +61,78 @@ public final class SqsFuzzTargets {
                             check(RedrivePolicy.parse(policy.toJson()).equals(policy), "the policy reads back equal");
                         },
                         "{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":\"3\"}"),
-                "sqs-authorization",
-                SqsFuzzTargets::authorization);
+                "sqs-signature",
+                SqsFuzzTargets::signature);
     }
 
     private static Struct readForm(byte[] form) {
         return QueryReader.read(form, Action.named(String.valueOf(QueryReader.actionName(form))));
     }
 
-    private static FuzzTarget authorization() {
+    /** The input is the query, the body and the headers, one in each line. botocore signed the seed. */
+    private static FuzzTarget signature() {
         AccessList list = AccessList.parse(("shop sha256:" + Token.hash(TOKEN) + " send").getBytes(UTF_8));
-        String key = AccessKey.of(TOKEN);
         return target(
                 input -> {
-                    Authorization header = Authorization.parse(new String(input, UTF_8));
-                    if (header == null || list.tokenOf(header.accessKey()) == null) {
-                        throw SignatureV4.unsigned();
+                    var request = new Lines(new String(input, UTF_8).lines().toList());
+                    var signature = new SignatureV4(Instant.parse("2026-01-31T12:00:00Z"));
+                    if (signature.identify(request, list) == null || !signature.covers(request, request.body())) {
+                        throw signature.error().exception("refused");
                     }
-                    check(header.accessKey().equalsIgnoreCase(key), "only the token's key is known");
+                    check(request.line(1).equals("{}"), "only the signed body passes");
+                    check(
+                            "AmazonSQS.ListQueues"
+                                    .equals(String.valueOf(request.header(SqsApi.TARGET))
+                                            .strip()),
+                            "only the signed action passes");
                 },
-                "AWS4-HMAC-SHA256 Credential=" + key
-                        + "/20260131/us-east-1/sqs/aws4_request, SignedHeaders=host;x-amz-date, Signature=00");
+                String.join(
+                        "\n",
+                        "a=1",
+                        "{}",
+                        "Host:localhost",
+                        "X-Amz-Date:20260131T120000Z",
+                        "X-Amz-Target:AmazonSQS.ListQueues",
+                        "Authorization:AWS4-HMAC-SHA256 Credential=" + AccessKey.of(TOKEN)
+                                + "/20260131/r/sqs/aws4_request, "
+                                + "SignedHeaders=host;x-amz-date;x-amz-target, "
+                                + "Signature=1bd3fb439f52b61c305132a5053321b1df4dc5b131fdaea193dcddf612f3a47c"));
+    }
+
+    private record Lines(List<String> lines) implements RequestHead {
+        String line(int index) {
+            return index < lines.size() ? lines.get(index) : "";
+        }
+
+        byte[] body() {
+            return line(1).getBytes(UTF_8);
+        }
+
+        @Override
+        public String rawPath() {
+            return "/";
+        }
+
+        @Override
+        public String rawQuery() {
+            return line(0);
+        }
+
+        @Override
+        public List<String> headers(String name) {
+            var values = new ArrayList<String>(0);
+            for (int i = 2; i < lines.size(); i++) {
+                if (line(i).startsWith(":", name.length()) && line(i).regionMatches(true, 0, name, 0, name.length())) {
+                    values.add(line(i).substring(name.length() + 1));
+                }
+            }
+            return values;
+        }
+
+        @Override
+        public @Nullable String header(String name) {
+            return headers(name).stream().findFirst().orElse(null);
+        }
     }
 
     private static FuzzTarget requests(Function<byte[], Struct> reader, String... seeds) {
