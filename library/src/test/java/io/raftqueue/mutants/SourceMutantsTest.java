@@ -112,7 +112,7 @@ class SourceMutantsTest {
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(
-                        "queue/SendRules",
+                        "queue/AtomicSend",
                         "message.fingerprint(0, queues.rules().fingerprintsTraceHeaders())",
                         "message.fingerprint(0, true)")),
         FAILED_DRAIN_LOSES_MESSAGES(

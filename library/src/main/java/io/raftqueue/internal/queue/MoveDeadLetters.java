@@ -17,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  * leader proposes it, because the state machine has no bodies. A message is skipped unless it is still that dead letter,
  * and none is moved past one for which the target has no capacity.
  *
+ * @param readAtIndex the applied index at which the dead letters were read
  * @param moved at least one; each with its body's current location, and the body to store in the target
  */
-public record MoveDeadLetters(String queue, long queueUid, String target, List<Rewritten> moved) implements Command {
+public record MoveDeadLetters(String queue, long queueUid, String target, long readAtIndex, List<Rewritten> moved)
+        implements Command {
     public MoveDeadLetters {
         moved = List.copyOf(moved);
         if (moved.isEmpty()) {
@@ -28,7 +30,12 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
     }
 
     /** The dead letters that can be moved now, in id order. */
-    public record Candidates(String queue, long queueUid, String target, List<StoredMessage> messages) {
+    public record Candidates(
+            String queue, long queueUid, String target, long readAtIndex, List<StoredMessage> messages) {
+        public MoveDeadLetters command(List<Rewritten> prepared) {
+            return new MoveDeadLetters(queue, queueUid, target, readAtIndex, prepared);
+        }
+
         /**
          * Returns a dead letter in the form in which it is moved. It has no name, with which it could replace another.
          *
@@ -50,7 +57,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
     }
 
     /** Returns up to {@code limit} dead letters of the queue that a command would move now, or null if there is none. */
-    static @Nullable Candidates candidates(QueueData source, Queues queues, int limit) {
+    static @Nullable Candidates candidates(QueueData source, Queues queues, long appliedIndex, int limit) {
         int movable = source.tracked.count(StoredState.FAILED) + source.tracked.count(StoredState.REJECTED);
         QueueData target = movable == 0 ? null : targetOf(source, queues);
         if (target == null || !target.hasCapacityFor(1, 0)) {
@@ -70,7 +77,9 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
                 break;
             }
         }
-        return messages.isEmpty() ? null : new Candidates(source.name(), source.uid(), target.name(), messages);
+        return messages.isEmpty()
+                ? null
+                : new Candidates(source.name(), source.uid(), target.name(), appliedIndex, messages);
     }
 
     /** Returns null if there is no dead-letter queue, or it was deleted or recreated as another kind. */
@@ -92,6 +101,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
     @Override
     public void writeNumbers(LongConsumer out) {
         out.accept(queueUid);
+        out.accept(readAtIndex);
         Rewritten.writeAll(moved, out);
     }
 
@@ -102,9 +112,14 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
 
     static Command read(String queue, WireReader in, Bodies bodies) {
         long uid = CommandCodec.readUid(in);
+        long readAtIndex = in.getNumber("index of a move");
         List<Rewritten> moved = Rewritten.readAll(in, bodies);
         return new MoveDeadLetters(
-                queue, uid, Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name")), moved);
+                queue,
+                uid,
+                Name.checked("queue name", in.getString(Name.MAX_LENGTH, "queue name")),
+                readAtIndex,
+                moved);
     }
 
     @Override
@@ -139,6 +154,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, List<R
             TrackedMessage message = queue.tracked.find(item.id());
             if (message == null
                     || !isMovable(message)
+                    || message.entry > readAtIndex // requeued and failed again, with another error
                     || message.bodyQueue != item.bodyQueue()
                     || message.body != item.body()) {
                 continue;

@@ -333,7 +333,7 @@ public final class QueueState {
      * @param after the search starts after the queue with this name and wraps around, so that no queue starves
      */
     public MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
-        return queues.findMovableDeadLetters(after, limit);
+        return queues.findMovableDeadLetters(after, appliedIndex, limit);
     }
 
     /**

@@ -247,10 +247,10 @@ final class Queues {
     }
 
     /** See {@link QueueState#findMovableDeadLetters}. */
-    MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, int limit) {
+    MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, long appliedIndex, int limit) {
         for (var queues : List.of(byName.tailMap(after, false), byName.headMap(after, true))) {
             for (QueueData queue : queues.values()) {
-                MoveDeadLetters.Candidates found = MoveDeadLetters.candidates(queue, this, limit);
+                MoveDeadLetters.Candidates found = MoveDeadLetters.candidates(queue, this, appliedIndex, limit);
                 if (found != null) {
                     return found;
                 }

@@ -25,8 +25,9 @@ final class RecentTakes {
      * @param deliveries the delivery count before the take
      * @param expires see {@link TrackedMessage#expires}
      * @param timeToLive see {@link TrackedMessage#timeToLive}
+     * @param lostName see {@link TrackedMessage#hasLostName}; the body still has the name
      */
-    private record Metadata(int deliveries, long expires, long timeToLive) {}
+    private record Metadata(int deliveries, long expires, long timeToLive, boolean lostName) {}
 
     /** Consecutive messages with equal metadata; always a single message before level 6. */
     private record Run(long count, Metadata metadata) {}
@@ -40,6 +41,9 @@ final class RecentTakes {
     /** Whether consecutive messages are merged into runs, as they are from level 6 on. */
     private final boolean useRuns;
 
+    /** Whether messages have names, as they do from level 7 on. */
+    private boolean hasNames;
+
     private final int maxSize;
 
     /** The number of runs. */
@@ -47,12 +51,14 @@ final class RecentTakes {
 
     RecentTakes(Rules rules) {
         this.useRuns = rules.usesRuns();
+        this.hasNames = rules.restoresScheduling();
         this.maxSize = rules.limits().maxRecentTakes();
     }
 
     /** Returns these records converted to the rules of another level. */
     RecentTakes withRules(Rules rules) {
         if (rules.usesRuns() == useRuns) {
+            hasNames = rules.restoresScheduling();
             return this;
         }
         RecentTakes converted = new RecentTakes(rules);
@@ -65,8 +71,11 @@ final class RecentTakes {
     }
 
     void recordTake(long queue, TrackedMessage message) {
-        if (message.deliveries > 0 || message.expires > 0 || message.timeToLive >= 0) {
-            add(queue, message.id, new Metadata(message.deliveries, message.expires, message.timeToLive));
+        if (message.deliveries > 0 || message.expires > 0 || message.timeToLive >= 0 || message.hasLostName()) {
+            add(
+                    queue,
+                    message.id,
+                    new Metadata(message.deliveries, message.expires, message.timeToLive, message.hasLostName()));
         }
     }
 
@@ -75,7 +84,7 @@ final class RecentTakes {
         for (long id = firstId + Math.max(0, count - maxSize); id < firstId + count; id++) {
             long end = expires.applyAsLong(id);
             if (end > 0) {
-                add(queue, id, new Metadata(0, end, -1));
+                add(queue, id, new Metadata(0, end, -1, false));
             }
         }
     }
@@ -155,6 +164,9 @@ final class RecentTakes {
             message.deliveries = before.deliveries();
             message.expires = before.expires();
             message.timeToLive = before.timeToLive();
+            if (before.lostName()) {
+                message.loseName();
+            }
         }
     }
 
@@ -166,7 +178,7 @@ final class RecentTakes {
 
     /**
      * Writes a varint count, then for each: varint queue uid, id, length minus 1 (from level 6 on), deliveries,
-     * expires, TTL plus 1. The records of a queue are contiguous.
+     * expires, TTL plus 1; from level 7 on, a flag for a lost name. The records of a queue are contiguous.
      */
     void write(WireWriter out) {
         out.putVarint(size);
@@ -179,6 +191,9 @@ final class RecentTakes {
             out.putVarint(run.metadata().deliveries());
             out.putVarint(run.metadata().expires());
             out.putVarint(run.metadata().timeToLive() + 1);
+            if (hasNames) {
+                out.putFlag(run.metadata().lostName());
+            }
         }));
     }
 
@@ -197,7 +212,8 @@ final class RecentTakes {
             Metadata metadata = new Metadata(
                     (int) in.getVarint(0, Integer.MAX_VALUE, "number of deliveries"),
                     in.getVarint(0, Long.MAX_VALUE, "expiry time"),
-                    in.getVarint(0, Setting.TIME_TO_LIVE.max() + 1, "time to live") - 1);
+                    in.getVarint(0, Setting.TIME_TO_LIVE.max() + 1, "time to live") - 1,
+                    hasNames && in.getFlag());
             boolean separated = queue != previous && byQueue.containsKey(queue);
             boolean outOfOrder = useRuns && queue == previous && id < end;
             if (!separated && !outOfOrder) {

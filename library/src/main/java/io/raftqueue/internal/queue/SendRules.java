@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.SendingCommand.SendMode;
 import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -46,25 +47,26 @@ final class SendRules {
     }
 
     /** Atomically sends the messages that are not duplicates. */
-    Result sendEach(QueueData queue, SendingCommand.SendEach command, BatchContext batch) {
+    Result sendEach(SendingCommand.SendEach command, BatchContext batch) {
         SendMode mode = command.mode();
         String retryId = mode == null ? null : mode.retryId();
         if (retryId == null) {
             return checkAndStore(command, batch);
         }
-        UUID hash = IdempotencyKeys.hash(queue.uid(), retryId);
         long content = command.bodies();
         for (OutgoingMessage item : command.sendings()) {
             content = item.message().fingerprint(content, false);
         }
-        long firstId = recent.find(hash, content, batch.time);
+        QueueData existing = queues.find(command.queue());
+        long firstId = existing == null ? 0 : recent.find(existing.uid(), retryId, content, batch.time);
         if (firstId > 0) {
             return new Result.Sent(firstId, command.bodies());
         }
         Result result = checkAndStore(command, batch);
         if (result instanceof Result.Sent sent) {
             recent.add(
-                    hash,
+                    Objects.requireNonNull(queues.find(command.queue())).uid(),
+                    retryId,
                     content,
                     sent.firstId(),
                     batch.time,

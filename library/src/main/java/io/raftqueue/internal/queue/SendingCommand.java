@@ -90,19 +90,22 @@ public sealed interface SendingCommand extends Command {
             return sendings.get(index).message();
         }
 
+        /** With a mode, the queue is created only after the messages have been checked. */
         @Override
         public boolean createsQueue() {
-            return mode == null || !mode.requiresQueue();
+            return mode == null;
         }
 
         @Override
         public Result apply(QueueData queue, BatchContext batch) {
-            return batch.sends.sendEach(queue, this, batch);
+            return batch.sends.sendEach(this, batch);
         }
 
         @Override
         public Result resultForMissingQueue(BatchContext batch) {
-            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
+            return mode != null && mode.requiresQueue()
+                    ? new Result.Refused(Result.Refusal.QUEUE_REQUIRED)
+                    : batch.sends.sendEach(this, batch);
         }
     }
 

@@ -59,6 +59,6 @@ final class DeadLetterMover {
             moved.add(found.prepare(message, MessageCodec.decode(body), text));
             bytes += body.length + (error == null ? 0 : error.length);
         }
-        return moved.isEmpty() ? null : new MoveDeadLetters(found.queue(), found.queueUid(), found.target(), moved);
+        return moved.isEmpty() ? null : found.command(moved);
     }
 }

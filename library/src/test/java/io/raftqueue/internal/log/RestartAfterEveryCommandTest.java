@@ -9,13 +9,16 @@ import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.ConfigureOptions;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.MoveDeadLetters;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.Scheduling;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
@@ -58,7 +61,7 @@ class RestartAfterEveryCommandTest {
             }
         }
         assertThat(applied)
-                .containsAll(Stream.of(Command.class, DeliveryCommand.class)
+                .containsAll(Stream.of(Command.class, DeliveryCommand.class, SendingCommand.class)
                         .flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
                         .filter(Class::isRecord)
                         .toList());
@@ -91,7 +94,9 @@ class RestartAfterEveryCommandTest {
             log.append(List.of(new Entry(index, 1, false, index * 100, CommandCodec.encode(batch))));
             List<Result> results = apply(index);
             for (int i = 0; i < results.size(); i++) {
-                recordResult(commands.get(i), results.get(i));
+                for (Result part : results.get(i).parts()) {
+                    recordResult(commands.get(i), part);
+                }
             }
             int action = random.nextInt(8);
             if (action < 4) {
@@ -172,7 +177,7 @@ class RestartAfterEveryCommandTest {
             String queue = "q" + random.nextInt(3);
             ReplicatedQueueStats stats = state.stats(queue);
             long uid = stats == null ? 1 : stats.uid();
-            return switch (random.nextInt(43)) {
+            return switch (random.nextInt(55)) {
                 case 0 -> random.nextInt(3) == 0 ? new Command.DeleteQueue(queue) : new Command.Purge(queue);
                 case 1 -> new DeliveryCommand.PurgeDead(queue);
                 case 2 ->
@@ -187,10 +192,18 @@ class RestartAfterEveryCommandTest {
                 case 4 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(4));
                 case 5, 6 -> new DeliveryCommand.Delete(queue, anyId(queue));
                 case 7 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 2_000);
-                case 8, 9, 10 -> new Command.Take(queue, 1 + random.nextInt(4), 0);
+                case 8, 9, 10 -> new Command.Take(queue, 1 + random.nextInt(4), 0, random.nextBoolean());
                 case 11, 12, 13 -> putBack(queue, uid, stats == null ? 2 : stats.nextId());
                 case 14, 15, 16, 17, 18, 19 ->
-                    new DeliveryCommand.Lease(queue, 1 + random.nextInt(6), 0, 1_000 + random.nextInt(3_000), 7);
+                    new DeliveryCommand.Lease(
+                            queue,
+                            1 + random.nextInt(6),
+                            0,
+                            1_000 + random.nextInt(3_000),
+                            7,
+                            null,
+                            random.nextBoolean(),
+                            0);
                 case 20, 21, 22 -> new DeliveryCommand.Ack(queue, uid, recentDeliveries(uid));
                 case 23, 24, 25, 26, 27 ->
                     new DeliveryCommand.Nack(
@@ -219,8 +232,47 @@ class RestartAfterEveryCommandTest {
                 case 36, 37 -> new Command.SendAll(queue, List.of(message(), message(), message()));
                 case 38, 39 -> new DeliveryCommand.RequeueEdited(queue, anyId(queue), message());
                 case 40 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
+                case 43, 44, 45 -> new SendingCommand.SendEach(queue, List.of(job(), job(), job()));
+                case 46, 47 ->
+                    new SendingCommand.SendMany(
+                            queue,
+                            List.of(
+                                    new SendingCommand.TargetedSend(queue, job()),
+                                    new SendingCommand.TargetedSend("q" + random.nextInt(3), job())));
+                case 48 -> new SendingCommand.Cancel(queue, "n" + random.nextInt(2));
+                case 49, 50 ->
+                    new Command.Configure(
+                            queue,
+                            Map.of(),
+                            new ConfigureOptions(
+                                    ConfigureOptions.Precondition.NONE,
+                                    "q" + random.nextInt(3),
+                                    Map.of(),
+                                    Set.of(),
+                                    0));
+                case 51, 52, 53 -> move(queue);
+                case 54 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 0, true);
                 default -> new Command.Send(queue, message());
             };
+        }
+
+        private SendingCommand.OutgoingMessage job() {
+            var scheduling = new Scheduling(random.nextInt(3), Scheduling.OnName.values()[random.nextInt(3)], false);
+            Map<String, String> headers =
+                    scheduling.isNamed() ? Map.of(MessageBody.NAME, "n" + random.nextInt(2)) : Map.of();
+            return new SendingCommand.OutgoingMessage(message().withHeaders(headers), -1, -1, scheduling);
+        }
+
+        private Command move(String after) {
+            MoveDeadLetters.Candidates found = state.findMovableDeadLetters(after, 3);
+            return found == null
+                    ? new Command.Send(after, message())
+                    : found.command(found.messages().stream()
+                            .map(message -> found.prepare(
+                                    message,
+                                    MessageCodec.decode(log.body(message.bodyQueue(), message.body())),
+                                    "error"))
+                            .toList());
         }
 
         /** Returns a unique message. */

@@ -2,15 +2,20 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
+import io.raftqueue.internal.queue.Result.SendOutcome;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.SendingCommand.SendMode;
 import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.nio.charset.StandardCharsets;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -151,7 +156,71 @@ class GoldenCommandsTest {
                 batch(7, new ClientCommand(300, 7, 0, new DeliveryCommand.Lease("orders", 1, 0, 0, 5, "w1"))));
         batches.put("make-ready", batch(7, new DeliveryCommand.MakeReady("orders", 300)));
         batches.put("requeue-edited", batch(7, new DeliveryCommand.RequeueEdited("orders", 300, hi())));
+        batches.put(
+                "lease-instant",
+                batch(
+                        7,
+                        new DeliveryCommand.Lease(
+                                "orders", 10, 1_024, DeliveryCommand.Lease.INSTANT, 5, null, true, MAY_2022)));
+        batches.put("take-runs", batch(7, new Command.Take("orders", 300, 0, true)));
+        batches.put(
+                "set-lease",
+                batch(7, new DeliveryCommand.Extend("orders", 5, List.of(new Delivery(300, 77)), 0, true)));
+        batches.put(
+                "move-dead-letters",
+                batch(7, new MoveDeadLetters("orders", 5, "dead", 77, List.of(new Rewritten(300, 5, 300, hi())))));
+        level7Sends().forEach((name, command) -> batches.put(name, batch(7, command)));
+        level7Configurations().forEach((name, command) -> batches.put(name, batch(7, command)));
         assertPinned("/golden/commands-v7.txt", batches);
+    }
+
+    private static Map<String, Command> level7Sends() {
+        var named = new MessageBody(new byte[0], "text/plain", Map.of(":name", "n", ":priority", "5"), 0, null);
+        var replacing = new OutgoingMessage(named, 1_000, -1, new Scheduling(5, Scheduling.OnName.REPLACE, true));
+        var keeping = new OutgoingMessage(named, -1, 0, new Scheduling(5, Scheduling.OnName.KEEP, false));
+        var toMails = new TargetedSend("mails", keeping);
+        return Map.of(
+                "send-with-mode",
+                        new SendingCommand.SendEach(
+                                "orders", List.of(replacing, keeping), new SendMode(true, false, "r1")),
+                "send-first-wins",
+                        new SendingCommand.SendEach(
+                                "orders", List.of(new OutgoingMessage(hi(), -1, -1)), new SendMode(false, true, null)),
+                "ack-and-send-scheduled",
+                        new SendingCommand.AckAndSend("orders", 5, new Delivery(300, 77), List.of(toMails)),
+                "send-many", new SendingCommand.SendMany("orders", List.of(new TargetedSend("orders", hi()), toMails)),
+                "cancel", new SendingCommand.Cancel("orders", "n"));
+    }
+
+    private static Map<String, Command> level7Configurations() {
+        Map<Setting, Long> settings = Map.of(
+                Setting.MAX_LEASED,
+                3L,
+                Setting.RATE_MESSAGES,
+                10L,
+                Setting.RATE_PERIOD,
+                60_000L,
+                Setting.MAX_MESSAGE_BYTES,
+                1_024L,
+                Setting.FIFO,
+                1L);
+        return Map.of(
+                "configure-with-options",
+                        new Command.Configure(
+                                "orders",
+                                settings,
+                                new ConfigureOptions(
+                                        Precondition.ABSENT, "dead", Map.of("a", "b"), Set.of("c"), MAY_2022)),
+                "configure-existing",
+                        new Command.Configure(
+                                "orders",
+                                Map.of(),
+                                new ConfigureOptions(Precondition.EXISTS, "", Map.of(), Set.of(), 0)),
+                "configure-unconditionally",
+                        new Command.Configure(
+                                "orders",
+                                Map.of(),
+                                new ConfigureOptions(Precondition.NONE, null, Map.of(), Set.of(), 0)));
     }
 
     /** The second release may have written such a batch: see {@link InterimLevels}. */
@@ -184,6 +253,12 @@ class GoldenCommandsTest {
                         .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
                         .map(Object::getClass))
                 .contains(commands());
+        assertThat(GoldenBytes.all("/golden/commands-v7.txt").stream()
+                        .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
+                        .map(command -> command.unwrap().tag()))
+                .containsAll(Stream.of(CommandTag.values())
+                        .filter(tag -> tag.level == 7)
+                        .toList());
         assertThat(GoldenBytes.all("/golden/results-v1.txt").stream()
                         .flatMap(bytes -> ResultCodec.decode(bytes).stream())
                         .map(Object::getClass))
@@ -257,11 +332,30 @@ class GoldenCommandsTest {
         lists.put("purged", List.of(new Result.Purged(1L << 35)));
         lists.put("configured", List.of(new Result.Configured()));
         lists.put("deleted", List.of(new Result.Deleted(true), new Result.Deleted(false)));
+        Set<Result.Refusal> released = EnumSet.range(Result.Refusal.QUEUE_FULL, Result.Refusal.PASSED_OVER);
+        lists.put("refused", released.stream().<Result>map(Result.Refused::new).toList());
         lists.put(
-                "refused",
+                "refused-at-level-7",
                 Stream.of(Result.Refusal.values())
+                        .filter(reason -> !released.contains(reason))
                         .<Result>map(Result.Refused::new)
                         .toList());
+        lists.put(
+                "taken-runs",
+                List.of(new Result.Runs(List.of(new Result.Taken(5, 300, 1), new Result.Taken(5, 7, 2)))));
+        lists.put(
+                "leased-runs",
+                List.of(new Result.Runs(List.of(
+                        new Result.Leased(5, 300, 1, 5, 300, 2, 77, 0, MAY_2022),
+                        new Result.Leased(5, 7, 1, 5, 7, 2, 77, 0)))));
+        lists.put(
+                "outcomes",
+                List.of(new Result.Outcomes(List.of(
+                        new SendOutcome(300, SendOutcome.Kind.STORED, 0, 7),
+                        new SendOutcome(301, SendOutcome.Kind.REPLACED, 300, 0),
+                        new SendOutcome(301, SendOutcome.Kind.KEPT, 0, 0),
+                        new SendOutcome(8, SendOutcome.Kind.DUPLICATE, 0, 0)))));
+        lists.put("cancelled", List.of(new Result.Cancelled(300, 7)));
         lists.put("refused-message", List.of(new Result.Refused(Result.Refusal.KEY_REUSED, 300)));
 
         assertThat(results.names()).containsExactlyElementsOf(lists.keySet());

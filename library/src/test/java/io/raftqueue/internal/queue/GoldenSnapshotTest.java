@@ -180,6 +180,42 @@ class GoldenSnapshotTest {
         assertPinned("v7", "failures", state);
     }
 
+    @Test
+    void schedulingAndLimitsKeepTheirBytes() {
+        QueueState state = new QueueState();
+        var options = new ConfigureOptions(ConfigureOptions.Precondition.NONE, "d", Map.of("a", "b"), Set.of(), 3_000);
+        Map<Setting, Long> limits =
+                Map.of(Setting.MAX_LEASED, 3L, Setting.RATE_MESSAGES, 10L, Setting.MAX_MESSAGE_BYTES, 9L);
+        var named = new SendingCommand.OutgoingMessage(
+                message(5, 4_000).withHeaders(Map.of(MessageBody.NAME, "n")),
+                -1,
+                -1,
+                new Scheduling(5, Scheduling.OnName.REPLACE, false));
+        Command sendNamed = new SendingCommand.SendEach("q", List.of(named));
+        Command lease = new DeliveryCommand.Lease("q", 1, 0, 0, 7, null, true, 4_000);
+        apply(
+                state,
+                7,
+                3,
+                new SendingCommand.SendEach(
+                        "d",
+                        List.of(new SendingCommand.OutgoingMessage(message(5, 4_000), -1, -1)),
+                        new SendingCommand.SendMode(false, false, "r")),
+                new Command.Configure("q", limits, options));
+        apply(
+                state,
+                7,
+                4,
+                sendNamed,
+                lease,
+                sendNamed,
+                lease,
+                sendNamed,
+                new DeliveryCommand.MakeReady("q", 1),
+                new Command.Take("q", 1));
+        assertPinned("v7", "scheduling", state);
+    }
+
     /** The second release wrote such snapshots right after a member joined. */
     @Test
     void interimLevelSnapshotRestoresMessagesAndResults() {

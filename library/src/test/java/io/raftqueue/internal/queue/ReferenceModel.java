@@ -2,16 +2,23 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
+import io.raftqueue.internal.queue.Result.Refusal;
+import io.raftqueue.internal.queue.Result.SendOutcome;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -36,7 +43,18 @@ final class ReferenceModel {
         RETURNED_MESSAGE_LOSES_METADATA,
         REQUEUE_USES_DEFAULT_TTL,
         EXPIRED_MESSAGE_DELIVERED,
-        RETRIED_REQUEST_REAPPLIED
+        RETRIED_REQUEST_REAPPLIED,
+        PRIORITY_IGNORED,
+        RETURNING_MESSAGE_KEEPS_A_TAKEN_NAME,
+        MAX_LEASED_IGNORED,
+        BURST_UNBOUNDED,
+        RETRY_ID_IGNORED,
+        MOVE_IGNORES_CAPACITY;
+
+        /** Whether only the commands of level 7 reveal it. */
+        boolean needsJobs() {
+            return compareTo(PRIORITY_IGNORED) >= 0;
+        }
     }
 
     static final class Message {
@@ -68,6 +86,14 @@ final class ReferenceModel {
         MessageBody error;
         long errorBody;
 
+        int priority;
+        String name;
+
+        /** Whether another message has taken its name. It is still found by that name until its lease ends. */
+        boolean lostName;
+
+        long firstDeliveredAt;
+
         Message(long id, MessageBody content, long bodyQueue, long body) {
             this.id = id;
             this.content = content;
@@ -80,6 +106,8 @@ final class ReferenceModel {
                     && bodyQueue == head.bodyQueue
                     && body == head.body + count
                     && deliveries == head.deliveries
+                    && priority == head.priority
+                    && firstDeliveredAt == head.firstDeliveredAt
                     && tracked == head.tracked;
         }
     }
@@ -111,6 +139,11 @@ final class ReferenceModel {
         long failed;
         long secondaryUid;
         long secondaryBodies;
+        String deadLetterQueue;
+        QueueMetadata metadata = QueueMetadata.NONE;
+
+        /** The deliveries that the rate limit allows, multiplied by its period. */
+        long credit;
 
         ModelQueue(long uid, long nextId) {
             this.uid = uid;
@@ -150,7 +183,35 @@ final class ReferenceModel {
         }
 
         List<Message> ready() {
-            return messages.values().stream().filter(this::isAvailable).toList();
+            return messages.values().stream()
+                    .filter(this::isAvailable)
+                    .sorted(Comparator.comparing((Message message) -> -message.priority))
+                    .toList();
+        }
+
+        /** Returns the ready, delayed or leased message that has this name, or null. */
+        Message holder(String name) {
+            return in(state -> !state.isDead()).stream()
+                    .filter(message -> name.equals(message.name) && !message.lostName)
+                    .findFirst()
+                    .orElse(null);
+        }
+
+        Message waiting(String name) {
+            Message holder = holder(name);
+            return holder == null || holder.state == StoredState.LEASED ? null : holder;
+        }
+
+        long leasedId(String name) {
+            return in(state -> state == StoredState.LEASED).stream()
+                    .filter(message -> name.equals(message.name))
+                    .mapToLong(message -> message.id)
+                    .max()
+                    .orElse(0);
+        }
+
+        long tokens() {
+            return setting(Setting.RATE_MESSAGES) == 0 ? Integer.MAX_VALUE : credit / setting(Setting.RATE_PERIOD);
         }
 
         List<Message> in(Predicate<StoredState> states) {
@@ -179,13 +240,15 @@ final class ReferenceModel {
 
     final Map<String, ModelQueue> queues = new TreeMap<>();
     private final int maxQueues;
+    private final int maxRecentSends;
     private final InjectedBug bug;
     private long uids;
     private long floor = 1;
     private long time;
     private long index;
 
-    ReferenceModel(int maxQueues, InjectedBug bug) {
+    ReferenceModel(int maxQueues, int maxRecentSends, InjectedBug bug) {
+        this.maxRecentSends = maxRecentSends;
         this.maxQueues = maxQueues;
         this.bug = bug;
     }
@@ -203,6 +266,7 @@ final class ReferenceModel {
     /** Advances to a new entry and expires everything that is due. */
     void advance(long newIndex, long newTime) {
         index = newIndex;
+        queues.values().forEach(queue -> refill(queue, newTime - time));
         time = newTime;
         keys.values().removeIf(key -> key.isExpired(time));
         for (ModelQueue queue : queues.values()) {
@@ -224,6 +288,23 @@ final class ReferenceModel {
                 }
             }
         }
+    }
+
+    /** The burst is one message, plus those of 200 ms. */
+    private void refill(ModelQueue queue, long millis) {
+        long rate = queue.setting(Setting.RATE_MESSAGES);
+        long burst =
+                bug == InjectedBug.BURST_UNBOUNDED ? Long.MAX_VALUE : queue.setting(Setting.RATE_PERIOD) + 200 * rate;
+        queue.credit = Math.min(burst, queue.credit + millis * rate);
+    }
+
+    /** Makes a message ready. It has no name any more if another message has taken it. */
+    private void comeBack(ModelQueue queue, Message message) {
+        Message holder = message.name == null ? null : queue.holder(message.name);
+        message.lostName |=
+                holder != null && holder != message && bug != InjectedBug.RETURNING_MESSAGE_KEEPS_A_TAKEN_NAME;
+        message.name = message.lostName ? null : message.name;
+        message.state = StoredState.READY;
     }
 
     private void expire(ModelQueue queue, Message message) {
@@ -249,7 +330,7 @@ final class ReferenceModel {
                 && bug != InjectedBug.POISON_MESSAGE_REDELIVERED_FOREVER) {
             deadLetter(queue, message, StoredState.FAILED);
         } else {
-            message.state = StoredState.READY;
+            comeBack(queue, message);
         }
     }
 
@@ -286,10 +367,18 @@ final class ReferenceModel {
             return existing.get(command.position());
         }
         Result first = existing.get(command.position());
-        return first instanceof Result.Leased leased && leased.count() > 0 ? stillLeased(leased) : first;
+        if (!(first.parts().get(0) instanceof Result.Leased leased) || leased.count() == 0) {
+            return first;
+        }
+        List<Result> open = first.parts().stream()
+                .map(part -> stillLeased((Result.Leased) part))
+                .filter(part -> part.count() > 0)
+                .<Result>map(part -> part)
+                .toList();
+        return open.isEmpty() ? stillLeased(leased) : Result.Runs.of(open);
     }
 
-    private Result stillLeased(Result.Leased leased) {
+    private Result.Leased stillLeased(Result.Leased leased) {
         List<Message> run = new ArrayList<>();
         ModelQueue queue = queues.values().stream()
                 .filter(item -> item.uid == leased.queueUid())
@@ -319,7 +408,8 @@ final class ReferenceModel {
                 head.body,
                 head.deliveries,
                 leased.entry(),
-                leased.leaseMillis());
+                leased.leaseMillis(),
+                leased.firstDeliveredAtMillis() > 0 ? head.firstDeliveredAt : 0);
     }
 
     Result apply(Command command) {
@@ -334,6 +424,18 @@ final class ReferenceModel {
         }
         if (command instanceof Command.PutBack back) {
             return putBack(queue, back);
+        }
+        if (command instanceof Command.Configure configure && configure.options() != null) {
+            return configure(queue, configure);
+        } else if (command instanceof SendingCommand.SendEach send && send.mode() != null) {
+            return sendWithMode(queue, send);
+        } else if (command instanceof SendingCommand.SendMany many) {
+            Result refused = check(many.sends(), KeyUse.COMPARED, null);
+            return refused != null ? refused : new Result.Outcomes(store(many.sends(), KeyUse.COMPARED, null));
+        } else if (command instanceof SendingCommand.Cancel cancel) {
+            return cancel(queue == null ? new ModelQueue(0, 1) : queue, cancel.name());
+        } else if (command instanceof MoveDeadLetters move) {
+            return move(queue, move);
         }
         boolean creates = command instanceof Command.Send
                 || command instanceof Command.SendAll
@@ -358,8 +460,8 @@ final class ReferenceModel {
             return new Result.Refused(Result.Refusal.TOO_MANY_QUEUES);
         }
         if (queue == null) {
-            queue = new ModelQueue(++uids, floor);
-            queues.put(command.queue(), queue);
+            queue = create(
+                    command.queue(), command.bodies() == 0 ? 0 : command.body(0).sentAtMillis());
         }
         if (command instanceof Command.Send send) {
             return send(queue, List.of(new OutgoingMessage(send.message(), -1, -1)));
@@ -374,22 +476,168 @@ final class ReferenceModel {
         } else if (command instanceof Command.Purge) {
             return purge(queue);
         } else if (command instanceof Command.Configure configure) {
-            Map<Setting, Long> then = new EnumMap<>(queue.settings);
-            then.putAll(configure.settings());
-            boolean ofTimes = configure.settings().containsKey(Setting.DELAY)
-                    || configure.settings().containsKey(Setting.TIME_TO_LIVE);
-            if (ofTimes && expiresBeforeDelivery(then.get(Setting.DELAY), then.get(Setting.TIME_TO_LIVE))) {
-                return new Result.Refused(Result.Refusal.EXPIRES_FIRST);
-            }
-            queue.settings.putAll(then);
-            return new Result.Configured();
+            return configure(queue, configure);
         }
         return deliver(queue, command);
     }
 
+    private ModelQueue create(String name, long epochMillis) {
+        ModelQueue queue = new ModelQueue(++uids, floor);
+        queue.metadata = new QueueMetadata(new TreeMap<>(), epochMillis, epochMillis);
+        queues.put(name, queue);
+        return queue;
+    }
+
+    private Result configure(ModelQueue existing, Command.Configure configure) {
+        ConfigureOptions options = configure.options() != null
+                ? configure.options()
+                : new ConfigureOptions(ConfigureOptions.Precondition.NONE, null, Map.of(), Set.of(), 0);
+        ModelQueue before = existing == null ? new ModelQueue(0, 1) : existing;
+        Map<Setting, Long> then = new EnumMap<>(before.settings);
+        then.putAll(configure.settings());
+        var labels = new TreeMap<>(before.metadata.labels());
+        options.removeLabels().forEach(labels::remove);
+        labels.putAll(options.putLabels());
+        Refusal refusal = refusal(existing, configure, options, then);
+        if (refusal != null) {
+            return new Result.Refused(refusal);
+        } else if (labels.size() > 64) {
+            return new Result.Refused(Refusal.TOO_MANY_LABELS);
+        } else if (existing == null && queues.size() == maxQueues) {
+            return new Result.Refused(Refusal.TOO_MANY_QUEUES);
+        }
+        ModelQueue queue = existing == null ? create(configure.queue(), options.epochMillis()) : existing;
+        String target = options.deadLetterQueue() == null ? queue.deadLetterQueue : options.target();
+        boolean changes = !then.equals(queue.settings)
+                || !labels.equals(queue.metadata.labels())
+                || !Objects.equals(target, queue.deadLetterQueue);
+        if (changes && configure.options() != null) {
+            queue.metadata = new QueueMetadata(labels, queue.metadata.createdAtMillis(), options.epochMillis());
+        }
+        if (then.get(Setting.RATE_MESSAGES) != queue.setting(Setting.RATE_MESSAGES)
+                || then.get(Setting.RATE_PERIOD) != queue.setting(Setting.RATE_PERIOD)) {
+            queue.credit = Math.min(1, queue.tokens()) * then.get(Setting.RATE_PERIOD);
+        }
+        queue.deadLetterQueue = target;
+        queue.settings.putAll(then);
+        return new Result.Configured();
+    }
+
+    private Refusal refusal(
+            ModelQueue queue, Command.Configure configure, ConfigureOptions options, Map<Setting, Long> then) {
+        boolean ofTimes = configure.settings().containsKey(Setting.DELAY)
+                || configure.settings().containsKey(Setting.TIME_TO_LIVE);
+        if (queue == null && options.precondition() == ConfigureOptions.Precondition.EXISTS) {
+            return Refusal.NO_SUCH_QUEUE;
+        } else if (queue != null && options.precondition() == ConfigureOptions.Precondition.ABSENT) {
+            return Refusal.QUEUE_EXISTS;
+        } else if (ofTimes && expiresBeforeDelivery(then.get(Setting.DELAY), then.get(Setting.TIME_TO_LIVE))) {
+            return Refusal.EXPIRES_FIRST;
+        } else if (queue != null && then.get(Setting.FIFO) != queue.setting(Setting.FIFO)) {
+            return Refusal.FIFO_FIXED;
+        } else if (options.target() == null) {
+            return null;
+        } else if (leadsTo(options.target(), configure.queue())) {
+            return Refusal.DEAD_LETTER_CYCLE;
+        }
+        ModelQueue target = queues.get(options.target());
+        if (target == null) {
+            return Refusal.NO_DEAD_LETTER_QUEUE;
+        }
+        return then.get(Setting.FIFO) == target.setting(Setting.FIFO) ? null : Refusal.DEAD_LETTER_KIND;
+    }
+
+    private boolean leadsTo(String from, String to) {
+        ModelQueue queue = queues.get(from);
+        return from.equals(to)
+                || (queue != null && queue.deadLetterQueue != null && leadsTo(queue.deadLetterQueue, to));
+    }
+
+    private static Result cancel(ModelQueue queue, String name) {
+        Message waiting = queue.waiting(name);
+        if (waiting != null) {
+            discard(queue, waiting);
+        }
+        return new Result.Cancelled(waiting == null ? 0 : waiting.id, queue.leasedId(name));
+    }
+
+    private static void discard(ModelQueue queue, Message message) {
+        queue.messages.remove(message.id);
+        queue.purged++;
+    }
+
+    private Result move(ModelQueue queue, MoveDeadLetters move) {
+        ModelQueue target = queues.get(move.target());
+        if (queue == null
+                || target == null
+                || queue.uid != move.queueUid()
+                || !move.target().equals(queue.deadLetterQueue)
+                || queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
+            return new Result.Done();
+        }
+        for (DeliveryCommand.Rewritten item : move.moved()) {
+            Message message = queue.messages.get(item.id());
+            boolean unchanged = message != null
+                    && (message.state == StoredState.FAILED || message.state == StoredState.REJECTED)
+                    && message.entry <= move.readAtIndex()
+                    && message.bodyQueue == item.bodyQueue()
+                    && message.body == item.body();
+            if (!unchanged) {
+                continue;
+            }
+            List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
+            then.add(message);
+            if (exceedsCapacity(target, then) && bug != InjectedBug.MOVE_IGNORES_CAPACITY) {
+                break;
+            }
+            add(
+                    target,
+                    new OutgoingMessage(
+                            item.content(), 0, -1, new Scheduling(message.priority, Scheduling.OnName.UNNAMED, false)));
+            discard(queue, message);
+        }
+        return new Result.Done();
+    }
+
+    private boolean extend(ModelQueue queue, DeliveryCommand.Extend extend, Message message) {
+        boolean leased = message != null && message.state == StoredState.LEASED;
+        if (message == null || !(leased || (queue.isAvailable(message) && !hasExpired(message)))) {
+            return false;
+        }
+        if (extend.exact() && extend.leaseMillis() == 0) {
+            if (leased) {
+                endNow(queue, message);
+            }
+            return true;
+        }
+        if (!leased && freeLeases(queue) <= 0) {
+            return false;
+        }
+        long millis = extend.leaseMillis() < 0 ? queue.setting(Setting.LEASE) : extend.leaseMillis();
+        message.until = Math.max(leased && !extend.exact() ? message.until : 0, time + millis);
+        message.state = StoredState.LEASED;
+        return true;
+    }
+
+    /** Lets a lease expire now. */
+    private void endNow(ModelQueue queue, Message message) {
+        queue.failed++;
+        end(queue, message, true);
+        if (message.state == StoredState.READY && hasExpired(message)) {
+            expire(queue, message);
+        }
+    }
+
+    private long freeLeases(ModelQueue queue) {
+        long limit = bug == InjectedBug.MAX_LEASED_IGNORED ? 0 : queue.setting(Setting.MAX_LEASED);
+        return limit == 0
+                ? Integer.MAX_VALUE
+                : limit - queue.in(state -> state == StoredState.LEASED).size();
+    }
+
     private Result deliver(ModelQueue queue, Command command) {
         if (command instanceof SendingCommand.SendEach item) {
-            return sendEach(queue, item);
+            return sendEach(item, KeyUse.COMPARED);
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return ackAndSend(queue, ack);
         } else if (command instanceof DeliveryCommand.Lease lease) {
@@ -399,18 +647,11 @@ final class ReferenceModel {
         } else if (command instanceof DeliveryCommand.Nack nack) {
             return settle(queue, nack.queueUid(), nack.deliveries(), delivery -> nack(queue, nack, delivery));
         } else if (command instanceof DeliveryCommand.Extend extend) {
-            return settle(queue, extend.queueUid(), extend.deliveries(), delivery -> {
-                Message message = held(queue, delivery);
-                if (message == null
-                        || !(message.state == StoredState.LEASED
-                                || (queue.isAvailable(message) && !hasExpired(message)))) {
-                    return false;
-                }
-                long millis = extend.leaseMillis() < 0 ? queue.setting(Setting.LEASE) : extend.leaseMillis();
-                message.until = Math.max(message.state == StoredState.LEASED ? message.until : 0, time + millis);
-                message.state = StoredState.LEASED;
-                return true;
-            });
+            return settle(
+                    queue,
+                    extend.queueUid(),
+                    extend.deliveries(),
+                    delivery -> extend(queue, extend, held(queue, delivery)));
         } else if (command instanceof DeliveryCommand.Requeue requeue) {
             List<Message> dead = queue.in(StoredState::isDead).stream()
                     .filter(message -> requeue.id() == 0 || message.id == requeue.id())
@@ -450,7 +691,7 @@ final class ReferenceModel {
     }
 
     private void requeue(ModelQueue queue, Message message) {
-        message.state = StoredState.READY;
+        comeBack(queue, message);
         message.deliveries = 0;
         message.error = null;
         message.errorBody = 0;
@@ -489,25 +730,38 @@ final class ReferenceModel {
     }
 
     private static boolean expiresBeforeDelivery(ModelQueue queue, OutgoingMessage sending) {
-        long defaultValue = sending.message().group() == null ? queue.setting(Setting.DELAY) : 0;
         return expiresBeforeDelivery(
-                sending.delayMillis() < 0 ? defaultValue : sending.delayMillis(),
+                delay(queue, sending),
                 sending.timeToLiveMillis() < 0 ? queue.setting(Setting.TIME_TO_LIVE) : sending.timeToLiveMillis());
     }
 
-    private static boolean isFull(ModelQueue queue, List<MessageBody> messages) {
-        long bytes = messages.stream().mapToLong(m -> m.payload().length).sum();
+    private static long delay(ModelQueue queue, OutgoingMessage sending) {
+        boolean exempt = sending.message().group() != null && queue.setting(Setting.FIFO) == 0;
+        return sending.delayMillis() >= 0 ? sending.delayMillis() : exempt ? 0 : queue.setting(Setting.DELAY);
+    }
+
+    private static boolean isTooLarge(ModelQueue queue, OutgoingMessage sending) {
+        long limit = queue.setting(Setting.MAX_MESSAGE_BYTES);
+        return limit > 0 && sending.message().size() > limit;
+    }
+
+    private static boolean exceedsCapacity(ModelQueue queue, List<Message> live) {
+        long bytes = live.stream().mapToLong(message -> message.content.size()).sum();
         long maxMessages = queue.setting(Setting.MAX_MESSAGES);
         long maxBytes = queue.setting(Setting.MAX_BYTES);
-        int liveCount = queue.in(state -> !state.isDead()).size();
-        boolean full = (maxMessages > 0 && liveCount + messages.size() > maxMessages)
-                || (maxBytes > 0 && queue.bytes() + bytes > maxBytes);
-        queue.refused += full ? messages.size() : 0;
-        return full;
+        return (maxMessages > 0 && live.size() > maxMessages) || (maxBytes > 0 && bytes > maxBytes);
     }
 
     private Result send(ModelQueue queue, List<OutgoingMessage> messages) {
-        if (isFull(queue, messages.stream().map(OutgoingMessage::message).toList())) {
+        List<Message> then = new ArrayList<>(queue.in(state -> !state.isDead()));
+        for (int i = 0; i < messages.size(); i++) {
+            if (isTooLarge(queue, messages.get(i))) {
+                return new Result.Refused(Refusal.TOO_LARGE, messages.size() == 1 ? -1 : i);
+            }
+            then.add(new Message(0, messages.get(i).message(), 0, 0));
+        }
+        if (exceedsCapacity(queue, then)) {
+            queue.refused += messages.size();
             return new Result.Refused(Result.Refusal.QUEUE_FULL);
         }
         long firstId = queue.nextId;
@@ -519,11 +773,13 @@ final class ReferenceModel {
         long id = queue.nextId++;
         Message message = new Message(id, sending.message(), queue.uid, queue.nextBody++);
         boolean grouped = sending.message().group() != null;
-        long delay = sending.delayMillis() >= 0 ? sending.delayMillis() : grouped ? 0 : queue.setting(Setting.DELAY);
+        long delay = delay(queue, sending);
         long ttl = sending.timeToLiveMillis() >= 0 ? sending.timeToLiveMillis() : queue.setting(Setting.TIME_TO_LIVE);
         boolean ownTime = sending.timeToLiveMillis() >= 0 && (ttl > 0 || queue.setting(Setting.TIME_TO_LIVE) > 0);
         boolean willBeKept = ttl > 0 && queue.setting(Setting.KEEP_EXPIRED) == 1;
-        message.tracked = delay > 0 || grouped || ownTime || willBeKept;
+        message.priority = sending.scheduling().priority();
+        message.name = name(sending);
+        message.tracked = delay > 0 || grouped || ownTime || willBeKept || message.priority > 0 || message.name != null;
         message.timeToLive = sending.timeToLiveMillis();
         message.expires = ttl == 0 ? 0 : time + ttl;
         if (delay > 0) {
@@ -557,46 +813,179 @@ final class ReferenceModel {
                 : existing;
     }
 
-    private static Result refused(Result.Refusal reason, int at, SendingCommand.SendEach item) {
-        return new Result.Refused(reason, item.bodies() == 1 ? -1 : at);
+    private enum KeyUse {
+        IGNORED,
+        COMPARED,
+        FIRST_WINS
     }
 
-    private Result sendEach(ModelQueue queue, SendingCommand.SendEach item) {
-        List<MessageBody> newMessages = new ArrayList<>();
-        int refused = -1;
-        for (int i = 0; i < item.bodies(); i++) {
-            OutgoingMessage sending = item.sendings().get(i);
-            MessageBody message = sending.message();
-            Keyed existing = newMessages.stream()
-                    .filter(other -> queue.setting(Setting.DEDUPLICATION_WINDOW) > 0
-                            && message.key() != null
-                            && message.key().equals(other.key()))
-                    .findFirst()
-                    .map(other -> new Keyed(0, other, queue, time))
-                    .orElse(findByKey(queue, message));
-            if (existing != null && !sameContent(existing.content(), message)) {
-                return refused(Result.Refusal.KEY_REUSED, i, item);
-            } else if (existing == null) {
-                newMessages.add(message);
-                refused = refused < 0 && expiresBeforeDelivery(queue, sending) ? i : refused;
+    private static String name(OutgoingMessage sending) {
+        return sending.scheduling().isNamed() ? sending.message().name() : null;
+    }
+
+    private boolean keeps(OutgoingMessage sending, Message waiting) {
+        return waiting != null && sending.scheduling().onName() == Scheduling.OnName.KEEP && !hasExpired(waiting);
+    }
+
+    /** What a queue would hold after a send. */
+    private static final class Draft {
+        final ModelQueue queue;
+        final int firstPosition;
+        final List<Message> live;
+        final Map<String, MessageBody> keys = new HashMap<>();
+        int stored;
+
+        Draft(ModelQueue queue, int firstPosition, Message acked) {
+            this.queue = queue;
+            this.firstPosition = firstPosition;
+            live = new ArrayList<>(queue.in(state -> !state.isDead()));
+            live.remove(acked);
+        }
+    }
+
+    /** Returns why the messages cannot all be stored, or null. */
+    private Result.Refused check(List<TargetedSend> sends, KeyUse keyUse, Message acked) {
+        Map<String, Draft> drafts = new TreeMap<>();
+        Result.Refused invalid = null;
+        for (int i = 0; i < sends.size(); i++) {
+            OutgoingMessage sending = sends.get(i).sending();
+            String target = sends.get(i).queue();
+            drafts.putIfAbsent(target, new Draft(queues.getOrDefault(target, new ModelQueue(0, 1)), i, acked));
+            Draft draft = drafts.get(target);
+            MessageBody earlier = keyUse == KeyUse.IGNORED ? null : earlierContent(draft, sending.message());
+            if (earlier != null && keyUse == KeyUse.COMPARED && !sameContent(earlier, sending.message())) {
+                return new Result.Refused(Refusal.KEY_REUSED, i);
+            } else if (earlier == null) {
+                addTo(draft, sending);
+                if (invalid == null && expiresBeforeDelivery(draft.queue, sending)) {
+                    invalid = new Result.Refused(Refusal.EXPIRES_FIRST, i);
+                } else if (invalid == null && isTooLarge(draft.queue, sending)) {
+                    invalid = new Result.Refused(Refusal.TOO_LARGE, i);
+                }
             }
         }
-        if (refused >= 0) {
-            return refused(Result.Refusal.EXPIRES_FIRST, refused, item);
+        if (invalid != null) {
+            return invalid;
         }
-        if (!newMessages.isEmpty() && isFull(queue, newMessages)) {
-            return new Result.Refused(Result.Refusal.QUEUE_FULL);
-        }
-        List<Long> ids = new ArrayList<>();
-        for (OutgoingMessage sending : item.sendings()) {
-            Keyed existing = findByKey(queue, sending.message());
-            long id = existing != null ? existing.id() : add(queue, sending);
-            if (existing == null && sending.message().key() != null) {
-                keys.put(queue.uid + " " + sending.message().key(), new Keyed(id, sending.message(), queue, time));
+        for (Draft draft : drafts.values()) {
+            if (draft.stored > 0 && exceedsCapacity(draft.queue, draft.live)) {
+                draft.queue.refused += draft.stored;
+                return new Result.Refused(Refusal.QUEUE_FULL, draft.firstPosition);
             }
-            ids.add(id);
         }
-        return new Result.SentEach(ids);
+        long created = drafts.keySet().stream()
+                .filter(name -> !queues.containsKey(name))
+                .count();
+        return queues.size() + created > maxQueues ? new Result.Refused(Refusal.TOO_MANY_QUEUES) : null;
+    }
+
+    private MessageBody earlierContent(Draft draft, MessageBody message) {
+        Keyed existing = findByKey(draft.queue, message);
+        return existing != null
+                ? existing.content()
+                : message.key() == null ? null : draft.keys.putIfAbsent(message.key(), message);
+    }
+
+    private void addTo(Draft draft, OutgoingMessage sending) {
+        Message message = new Message(0, sending.message(), 0, 0);
+        message.name = name(sending);
+        Message waiting = draft.live.stream()
+                .filter(other ->
+                        other.name != null && other.name.equals(message.name) && other.state != StoredState.LEASED)
+                .findFirst()
+                .orElse(null);
+        if (!keeps(sending, waiting)) {
+            draft.live.remove(waiting);
+            draft.live.add(message);
+            draft.stored++;
+        }
+    }
+
+    private List<SendOutcome> store(List<TargetedSend> sends, KeyUse keyUse, Message acked) {
+        List<SendOutcome> outcomes = new ArrayList<>();
+        for (TargetedSend send : sends) {
+            MessageBody content = send.message();
+            ModelQueue queue = queues.containsKey(send.queue())
+                    ? queues.get(send.queue())
+                    : create(send.queue(), content.sentAtMillis());
+            Keyed existing = keyUse == KeyUse.IGNORED ? null : findByKey(queue, content);
+            SendOutcome outcome = existing != null
+                    ? new SendOutcome(existing.id(), SendOutcome.Kind.DUPLICATE, 0, 0)
+                    : store(queue, send.sending(), acked);
+            if (existing == null && keyUse != KeyUse.IGNORED && content.key() != null) {
+                keys.put(queue.uid + " " + content.key(), new Keyed(outcome.id(), content, queue, time));
+            }
+            outcomes.add(outcome);
+        }
+        return outcomes;
+    }
+
+    private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
+        String name = name(sending);
+        Message holder = name == null ? null : queue.holder(name);
+        Message waiting = holder == null || holder == acked ? null : queue.waiting(name);
+        long leasedId = name == null ? 0 : queue.leasedId(name);
+        if (keeps(sending, waiting)) {
+            return new SendOutcome(waiting.id, SendOutcome.Kind.KEPT, 0, leasedId);
+        } else if (waiting != null) {
+            discard(queue, waiting);
+            return new SendOutcome(add(queue, sending), SendOutcome.Kind.REPLACED, waiting.id, leasedId);
+        } else if (holder != null) {
+            holder.lostName = true;
+        }
+        return new SendOutcome(add(queue, sending), SendOutcome.Kind.STORED, 0, leasedId);
+    }
+
+    private Result sendEach(SendingCommand.SendEach item, KeyUse keyUse) {
+        List<TargetedSend> sends = item.sendings().stream()
+                .map(sending -> new TargetedSend(item.queue(), sending))
+                .toList();
+        Result.Refused refused = check(sends, keyUse, null);
+        if (refused != null) {
+            return sends.size() == 1 || refused.reason() == Refusal.QUEUE_FULL
+                    ? new Result.Refused(refused.reason())
+                    : refused;
+        }
+        List<SendOutcome> outcomes = store(sends, keyUse, null);
+        if (item.mode() == null) {
+            return new Result.SentEach(outcomes.stream().map(SendOutcome::id).toList());
+        }
+        return outcomes.stream()
+                        .allMatch(outcome -> outcome.kind() == SendOutcome.Kind.STORED && outcome.leasedId() == 0)
+                ? new Result.Sent(outcomes.get(0).id(), outcomes.size())
+                : new Result.Outcomes(outcomes);
+    }
+
+    private record Attempt(ModelQueue queue, String retryId, List<MessageBody> contents) {}
+
+    private record Answer(Result result, long time) {}
+
+    /** Oldest first. */
+    private final Map<Attempt, Answer> recentSends = new LinkedHashMap<>();
+
+    private Result sendWithMode(ModelQueue queue, SendingCommand.SendEach item) {
+        if (queue == null && item.mode().requiresQueue()) {
+            return new Result.Refused(Refusal.QUEUE_REQUIRED);
+        }
+        String retryId =
+                bug == InjectedBug.RETRY_ID_IGNORED ? null : item.mode().retryId();
+        List<MessageBody> contents = item.sendings().stream()
+                .map(OutgoingMessage::message)
+                .map(body -> new MessageBody(body.payload(), body.contentType(), body.headers(), 0, null))
+                .toList();
+        recentSends.values().removeIf(answer -> answer.time() + 600_000 <= time);
+        Answer first = recentSends.get(new Attempt(queue, retryId, contents));
+        if (first != null) {
+            return first.result();
+        }
+        Result result = sendEach(item, item.mode().firstWins() ? KeyUse.FIRST_WINS : KeyUse.COMPARED);
+        if (retryId != null && result instanceof Result.Sent) {
+            recentSends.put(new Attempt(queues.get(item.queue()), retryId, contents), new Answer(result, time));
+            if (recentSends.size() > maxRecentSends) {
+                recentSends.remove(recentSends.keySet().iterator().next());
+            }
+        }
+        return result;
     }
 
     private record Acked(List<SendingCommand.TargetedSend> sends, List<Long> ids) {
@@ -628,39 +1017,15 @@ final class ReferenceModel {
         if (ack.queueUid() != queue.uid || done == null) {
             return new Result.Settled(List.of(0));
         }
-        if (ack.sends().stream()
-                .anyMatch(to ->
-                        expiresBeforeDelivery(queues.getOrDefault(to.queue(), new ModelQueue(0, 1)), to.sending()))) {
-            return new Result.Refused(Result.Refusal.EXPIRES_FIRST);
+        Result.Refused refused = check(ack.sends(), KeyUse.IGNORED, done);
+        if (refused != null) {
+            return refused.reason() == Refusal.TOO_LARGE ? refused : new Result.Refused(refused.reason());
         }
-        TreeMap<String, List<MessageBody>> wanted = new TreeMap<>();
-        ack.sends()
-                .forEach(to -> wanted.computeIfAbsent(to.queue(), name -> new ArrayList<>())
-                        .add(to.message()));
-        queue.messages.remove(done.id); // the acknowledged message frees capacity for the sends
-        boolean full = wanted.keySet().stream()
-                .anyMatch(name -> queues.containsKey(name) && isFull(queues.get(name), wanted.get(name)));
-        queue.messages.put(done.id, done);
-        if (full) {
-            return new Result.Refused(Result.Refusal.QUEUE_FULL);
-        }
-        long created = wanted.keySet().stream()
-                .filter(name -> !queues.containsKey(name))
-                .count();
-        if (queues.size() + created > maxQueues) {
-            return new Result.Refused(Result.Refusal.TOO_MANY_QUEUES);
-        }
-        List<Long> ids = new ArrayList<>();
-        for (SendingCommand.TargetedSend to : bug == InjectedBug.ACK_DROPS_A_SEND
-                ? ack.sends().subList(1, ack.sends().size())
-                : ack.sends()) {
-            ModelQueue target = queues.get(to.queue());
-            if (target == null) {
-                target = new ModelQueue(++uids, floor);
-                queues.put(to.queue(), target);
-            }
-            ids.add(add(target, to.sending()));
-        }
+        List<TargetedSend> sends = ack.sends()
+                .subList(
+                        bug == InjectedBug.ACK_DROPS_A_SEND ? 1 : 0, ack.sends().size());
+        List<Long> ids =
+                store(sends, KeyUse.IGNORED, done).stream().map(SendOutcome::id).toList();
         ack(queue, ack.delivery());
         acksWithSends.put(List.of(ack.queueUid(), ack.delivery()), new Acked(ack.sends(), ids));
         return new Result.SentEach(ids);
@@ -687,6 +1052,10 @@ final class ReferenceModel {
                 message.entry = before.deliveries > 0 ? index : 0;
                 message.expires = before.expires;
                 message.timeToLive = before.timeToLive;
+                message.priority = returned.message().priority();
+                message.name = returned.message().name();
+                message.lostName = before.lostName;
+                comeBack(queue, message);
                 queue.messages.put(id, message);
                 queue.taken--;
                 queue.putBack++;
@@ -708,6 +1077,11 @@ final class ReferenceModel {
     private List<Message> ready(ModelQueue queue) {
         if (bug == InjectedBug.GROUP_DELIVERED_CONCURRENTLY) {
             return queue.in(state -> state == StoredState.READY);
+        }
+        if (bug == InjectedBug.PRIORITY_IGNORED) {
+            return queue.ready().stream()
+                    .sorted(Comparator.comparing((Message message) -> message.id))
+                    .toList();
         }
         if (bug == InjectedBug.REDELIVERY_GOES_LAST) {
             return queue.ready().stream()
@@ -748,41 +1122,76 @@ final class ReferenceModel {
         }
     }
 
+    /** Delivers runs with equal delivery counts. Only the very first message may exceed the byte limit. */
+    private List<Result> fetch(
+            ModelQueue queue, long max, long maxBytes, boolean multiRun, Function<List<Message>, Result> deliver) {
+        List<Result> parts = new ArrayList<>();
+        long messagesLeft = Math.max(0, Math.min(max, queue.tokens()));
+        long bytesLeft = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
+        int deliveries = 0;
+        do {
+            expireHead(queue);
+            List<Message> run = head(queue, (int) messagesLeft, bytesLeft);
+            bytesLeft -=
+                    run.stream().mapToLong(message -> message.content.size()).sum();
+            if (run.isEmpty() || (!parts.isEmpty() && (bytesLeft < 0 || run.get(0).deliveries != deliveries))) {
+                break;
+            }
+            deliveries = run.get(0).deliveries;
+            messagesLeft -= run.size();
+            queue.credit -= run.size() * queue.setting(Setting.RATE_PERIOD);
+            parts.add(deliver.apply(run));
+        } while (multiRun && messagesLeft > 0 && bytesLeft > 0);
+        return parts;
+    }
+
     private Result take(ModelQueue queue, Command.Take take) {
-        expireHead(queue);
-        List<Message> run = head(queue, take.max(), take.maxBytes());
-        if (run.isEmpty()) {
-            return new Result.Taken(queue.uid, queue.firstUntracked(), 0);
-        }
-        run.forEach(message -> {
-            queue.messages.remove(message.id);
-            queue.returnable.put(message.id, message);
+        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), run -> {
+            run.forEach(message -> {
+                queue.messages.remove(message.id);
+                queue.returnable.put(message.id, message);
+            });
+            queue.taken += run.size();
+            Message first = run.get(0);
+            return new Result.Taken(queue.uid, first.id, run.size(), first.bodyQueue, first.body);
         });
-        queue.taken += run.size();
-        Message first = run.get(0);
-        return new Result.Taken(queue.uid, first.id, run.size(), first.bodyQueue, first.body);
+        return parts.isEmpty() ? new Result.Taken(queue.uid, queue.firstUntracked(), 0) : Result.Runs.of(parts);
     }
 
     private Result lease(ModelQueue queue, DeliveryCommand.Lease lease) {
-        expireHead(queue);
-        List<Message> run = head(queue, lease.max(), lease.maxBytes());
-        if (run.isEmpty()) {
-            return new Result.Leased(queue.uid, 0, 0, 0, 0, 0, 0, 0);
+        long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
+        List<Message> all = new ArrayList<>();
+        List<Result> parts =
+                fetch(queue, Math.min(lease.max(), freeLeases(queue)), lease.maxBytes(), lease.multiRun(), run -> {
+                    for (Message message : run) {
+                        queue.redelivered += message.entry > 0 ? 1 : 0;
+                        message.state = StoredState.LEASED;
+                        message.until = time + millis;
+                        message.deliveries++;
+                        message.entry = index;
+                        message.receiptValid = true;
+                        message.consumer = lease.consumer();
+                        message.tracked = true;
+                        message.firstDeliveredAt =
+                                message.firstDeliveredAt == 0 ? lease.epochMillis() : message.firstDeliveredAt;
+                    }
+                    all.addAll(run);
+                    Message first = run.get(0);
+                    return new Result.Leased(
+                            queue.uid,
+                            first.id,
+                            run.size(),
+                            first.bodyQueue,
+                            first.body,
+                            first.deliveries,
+                            index,
+                            millis,
+                            lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt);
+                });
+        if (millis == 0) {
+            all.forEach(message -> endNow(queue, message));
         }
-        long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : lease.leaseMillis();
-        for (Message message : run) {
-            queue.redelivered += message.entry > 0 ? 1 : 0;
-            message.state = StoredState.LEASED;
-            message.until = time + millis;
-            message.deliveries++;
-            message.entry = index;
-            message.receiptValid = true;
-            message.consumer = lease.consumer();
-            message.tracked = true;
-        }
-        Message first = run.get(0);
-        return new Result.Leased(
-                queue.uid, first.id, run.size(), first.bodyQueue, first.body, first.deliveries, index, millis);
+        return parts.isEmpty() ? new Result.Leased(queue.uid, 0, 0, 0, 0, 0, 0, 0) : Result.Runs.of(parts);
     }
 
     private static Result settle(ModelQueue queue, long uid, List<Delivery> deliveries, Predicate<Delivery> rule) {

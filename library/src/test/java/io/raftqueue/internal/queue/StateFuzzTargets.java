@@ -15,8 +15,11 @@ public final class StateFuzzTargets {
     }
 
     private static FuzzTarget state() {
-        List<byte[]> seeds =
-                GoldenBytes.all("/golden/snapshots-v1.txt", "/golden/snapshots-v5.txt", "/golden/snapshots-v6.txt");
+        List<byte[]> seeds = GoldenBytes.all(
+                "/golden/snapshots-v1.txt",
+                "/golden/snapshots-v5.txt",
+                "/golden/snapshots-v6.txt",
+                "/golden/snapshots-v7.txt");
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {

@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,7 +19,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,11 +40,20 @@ class StateModelTest {
     private static final UUID TIMER_NODE = new UUID(9, 9);
     private static final int SEEDS = Integer.getInteger("seeds", 12);
 
+    /** Seeds from this one on also use priorities, names, delivery limits and dead-letter queues. */
+    private static final long FIRST_JOBS_SEED = 1_000;
+
+    private static long[] allSeeds(int withJobs) {
+        return LongStream.concat(
+                        LongStream.range(0, SEEDS), LongStream.range(FIRST_JOBS_SEED, FIRST_JOBS_SEED + withJobs))
+                .toArray();
+    }
+
     @Test
     void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
-        for (long seed = one == null ? 0 : one; seed < (one == null ? SEEDS : one + 1); seed++) {
+        for (long seed : one == null ? allSeeds(SEEDS) : new long[] {one}) {
             Run run = new Run(seed, InjectedBug.NONE);
             try {
                 run.run();
@@ -64,7 +77,8 @@ class StateModelTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("slow")
     void injectedBugIsDetected(InjectedBug bug) {
-        assertThat(seeds(40)).as("seeds that detect it").anyMatch(seed -> {
+        LongStream seeds = bug.needsJobs() ? LongStream.range(FIRST_JOBS_SEED, FIRST_JOBS_SEED + 40) : seeds(40);
+        assertThat(seeds).as("seeds that detect it").anyMatch(seed -> {
             try {
                 new Run(seed, bug).run();
                 return false;
@@ -80,7 +94,7 @@ class StateModelTest {
      */
     @Test
     void perEntryLimitsAreNotObservable() {
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : allSeeds(SEEDS / 3)) {
             Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
                 run.run();
@@ -137,7 +151,7 @@ class StateModelTest {
                     defaults.recordsFailures(),
                     defaults.findsQuotedKeys(),
                     defaults.restoresScheduling(),
-                    false,
+                    defaults.recordsCreation(),
                     new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3));
         }
     }
@@ -168,6 +182,11 @@ class StateModelTest {
 
         private long pauses;
 
+        private final boolean jobs;
+
+        /** The moves that a leader has prepared, which may be proposed much later. */
+        private final List<Command> moves = new ArrayList<>();
+
         private final Set<Class<?>> tried = new HashSet<>();
 
         private record Sent(long epoch, byte[] batch, List<Result> results) {}
@@ -180,7 +199,9 @@ class StateModelTest {
             this.rules = rules;
             state = new QueueState(MAX_QUEUES, rules);
             restored = new QueueState(MAX_QUEUES, rules);
-            model = new ReferenceModel(MAX_QUEUES, bug);
+            model = new ReferenceModel(
+                    MAX_QUEUES, rules.apply(CommandCodec.LEVEL).limits().maxRecentSends(), bug);
+            jobs = seed >= FIRST_JOBS_SEED;
             random = new Random(seed);
             idles = seed % 2 == 1;
         }
@@ -221,7 +242,7 @@ class StateModelTest {
             model.advance(index, time());
             List<Result> expected = batch.commands().stream().map(model::apply).toList();
             assertThat(outcome).isEqualTo(new Outcome.Applied(expected));
-            expected.forEach(this::recordDeliveries);
+            expected.forEach(result -> result.parts().forEach(this::recordDeliveries));
             sent.get(member).add(new Sent(epochs[member], bytes, expected));
         }
 
@@ -317,8 +338,8 @@ class StateModelTest {
             assertThat(restored.allStats()).isEqualTo(state.allStats());
             assertThat(state.allStats()).isEqualTo(List.copyOf(statsByQueue.values()));
             assertThat(statsByQueue.keySet()).isEqualTo(model.queues.keySet());
-            model.queues.forEach(
-                    (name, queue) -> assertThat(statsByQueue.get(name)).isEqualTo(expectedStats(name, queue)));
+            model.queues.forEach((name, queue) ->
+                    assertThat(statsByQueue.get(name)).isEqualTo(expectedStats(name, queue, tokens(name))));
             model.queues.forEach(this::compare);
             Map<Long, Long> first = new HashMap<>();
             bodies.keySet().forEach(body -> first.merge(body.get(0), body.get(1), Math::min));
@@ -335,6 +356,9 @@ class StateModelTest {
                     .isEqualTo(queue.sent);
             List<StoredMessage> all = state.messages(name, EnumSet.allOf(StoredState.class), 0, Integer.MAX_VALUE);
             assertThat(all.stream().map(StoredMessage::id).toList()).isEqualTo(List.copyOf(queue.messages.keySet()));
+            if (jobs) {
+                compareSelections(name, queue);
+            }
             for (StoredMessage message : all) {
                 ReferenceModel.Message plain = queue.messages.get(message.id());
                 assertThat(message.state()).isEqualTo(plain.state);
@@ -342,6 +366,8 @@ class StateModelTest {
                 assertThat(message.diedAt()).isEqualTo(plain.state.isDead() ? plain.diedAt : 0);
                 assertThat(message.blockedBy()).isEqualTo(queue.blockedBy(plain));
                 assertThat(message.consumer()).isEqualTo(plain.state == StoredState.LEASED ? plain.consumer : null);
+                assertThat(message.priority()).isEqualTo(plain.priority);
+                assertThat(message.lostName()).isEqualTo(plain.lostName);
                 assertThat(message.deliveries()).isEqualTo(plain.deliveries);
                 assertThat(message.holder() == null).isEqualTo(plain.deliveries == 0);
                 assertThat(bodies.get(List.of(message.bodyQueue(), message.body())))
@@ -349,6 +375,23 @@ class StateModelTest {
                 assertThat(bodies.get(List.of(message.errorQueue(), message.errorBody())))
                         .isEqualTo(plain.error);
             }
+        }
+
+        private void compareSelections(String name, ReferenceModel.ModelQueue queue) {
+            for (String messageName : List.of("n0", "n1")) {
+                ReferenceModel.Message waiting = queue.waiting(messageName);
+                assertThat(state.select(name, new Selection.Named(messageName)).stream()
+                                .mapToLong(StoredMessage::id)
+                                .sum())
+                        .isEqualTo(waiting != null ? waiting.id : queue.leasedId(messageName));
+            }
+            assertThat(state.select(name, new Selection.InDeliveryOrder(9, 0, Integer.MAX_VALUE)).stream()
+                            .map(StoredMessage::id)
+                            .toList())
+                    .isEqualTo(queue.in(each -> each == StoredState.READY).stream()
+                            .sorted(Comparator.comparing((ReferenceModel.Message message) -> -message.priority))
+                            .map(message -> message.id)
+                            .toList());
         }
 
         private Set<List<Long>> liveBodies() {
@@ -362,8 +405,17 @@ class StateModelTest {
             return liveBodies;
         }
 
+        /** The state reports a lower bound, which is 0 only if there is no token. */
+        private int tokens(String name) {
+            ReferenceModel.ModelQueue queue = model.queues.get(name);
+            long exact = queue.setting(Setting.RATE_MESSAGES) == 0 ? 0 : queue.tokens();
+            int reported = statsByQueue.get(name).deliveries().tokens();
+            assertThat((long) reported).as("tokens").isBetween(Math.min(1, exact), exact);
+            return reported;
+        }
+
         /** The backlog is short enough here for bytes and times to be exact. */
-        private static ReplicatedQueueStats expectedStats(String name, ReferenceModel.ModelQueue queue) {
+        private static ReplicatedQueueStats expectedStats(String name, ReferenceModel.ModelQueue queue, int tokens) {
             List<ReferenceModel.Message> ready = queue.in(state -> state == StoredState.READY);
             List<ReferenceModel.Message> available = queue.ready();
             ReferenceModel.Message head = available.isEmpty() ? null : available.get(0);
@@ -390,10 +442,12 @@ class StateModelTest {
                             queue.expired,
                             head != null && head.tracked,
                             queue.failed,
-                            0,
-                            0),
-                    ReplicatedQueueStats.Settings.of(queue::setting),
-                    QueueMetadata.NONE);
+                            (int) ready.stream()
+                                    .filter(message -> message.priority > 0)
+                                    .count(),
+                            tokens),
+                    ReplicatedQueueStats.Settings.of(queue::setting).withDeadLetterQueue(queue.deadLetterQueue),
+                    queue.metadata);
         }
 
         @Override
@@ -453,7 +507,10 @@ class StateModelTest {
         }
 
         private Command plainCommand() {
-            String queue = "q" + random.nextInt(MAX_QUEUES + 1);
+            String queue = anyQueue();
+            if (jobs && random.nextBoolean()) {
+                return jobCommand(queue);
+            }
             return switch (random.nextInt(50)) {
                 case 0 -> new Command.DeleteQueue(queue);
                 case 1 -> new Command.Purge(queue);
@@ -505,6 +562,122 @@ class StateModelTest {
                 case 30, 31, 32, 33 -> new Command.SendAll(queue, List.of(message(), message(), message()));
                 default -> new Command.Send(queue, message());
             };
+        }
+
+        /** With jobs, most commands meet in two queues. */
+        private String anyQueue() {
+            return "q" + random.nextInt(jobs && random.nextInt(4) > 0 ? 2 : MAX_QUEUES + 1);
+        }
+
+        private Command jobCommand(String queue) {
+            int max = 1 + random.nextInt(6);
+            long maxBytes = random.nextInt(3) * 6L;
+            return switch (random.nextInt(24)) {
+                case 0, 1, 2, 3 ->
+                    new SendingCommand.SendEach(
+                            queue,
+                            Stream.generate(this::job)
+                                    .limit(1 + random.nextInt(3))
+                                    .toList(),
+                            new SendingCommand.SendMode(random.nextInt(4) == 0, random.nextBoolean(), null));
+                case 4 ->
+                    new SendingCommand.SendEach(
+                            queue,
+                            List.of(timed()),
+                            new SendingCommand.SendMode(random.nextBoolean(), true, "r" + random.nextInt(3)));
+                case 5, 6 -> new SendingCommand.SendMany(queue, targetedJobs(queue));
+                case 7 ->
+                    new SendingCommand.AckAndSend(
+                            queue, uid(queue), deliveries(queue).get(0), targetedJobs(queue));
+                case 8 -> new SendingCommand.Cancel(queue, "n" + random.nextInt(2));
+                case 9, 10 -> new Command.Take(queue, max, maxBytes, true);
+                case 11, 12, 13, 14 ->
+                    new DeliveryCommand.Lease(
+                            queue,
+                            max,
+                            maxBytes,
+                            random.nextInt(4) == 0 ? DeliveryCommand.Lease.INSTANT : 1_000,
+                            7,
+                            null,
+                            true,
+                            random.nextInt(2) * time());
+                case 15 ->
+                    new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), random.nextInt(3) * 100L, true);
+                case 16, 17 -> nack(queue);
+                case 18 -> new DeliveryCommand.Requeue(queue, 0, 1);
+                case 19, 20 -> move(queue);
+                default -> configureJobs(queue);
+            };
+        }
+
+        private List<SendingCommand.TargetedSend> targetedJobs(String first) {
+            return IntStream.range(0, 1 + random.nextInt(3))
+                    .mapToObj(i -> new SendingCommand.TargetedSend(i == 0 ? first : anyQueue(), job()))
+                    .toList();
+        }
+
+        private SendingCommand.OutgoingMessage job() {
+            int priority = Math.max(0, random.nextInt(5) * 3 - 3);
+            Scheduling.OnName onName = Scheduling.OnName.values()[random.nextInt(3)];
+            Map<String, String> headers = new HashMap<>();
+            if (priority > 0) {
+                headers.put(MessageBody.PRIORITY, String.valueOf(priority));
+            }
+            if (onName != Scheduling.OnName.UNNAMED) {
+                headers.put(MessageBody.NAME, "n" + random.nextInt(2));
+            }
+            String key = random.nextInt(6) == 0 ? "j" + priority + onName : null;
+            return new SendingCommand.OutgoingMessage(
+                    new MessageBody(
+                            new byte[key == null ? random.nextInt(9) : 1],
+                            "text/plain",
+                            headers,
+                            random.nextInt(100_000),
+                            key),
+                    random.nextInt(6) == 0 ? 300 : -1,
+                    random.nextInt(6) == 0 ? 200 + random.nextInt(1_000) : -1,
+                    new Scheduling(priority, onName, false));
+        }
+
+        private Command configureJobs(String queue) {
+            Map<Setting, Long> settings = switch (random.nextInt(8)) {
+                case 0, 1 -> Map.of(Setting.MAX_LEASED, (long) random.nextInt(5));
+                case 2, 3 ->
+                    Map.of(
+                            Setting.RATE_MESSAGES,
+                            random.nextInt(3) * 7L,
+                            Setting.RATE_PERIOD,
+                            1_000L - 700 * random.nextInt(2));
+                case 4 -> Map.of(Setting.MAX_MESSAGE_BYTES, random.nextInt(2) * 7L);
+                case 5 -> Map.of(Setting.FIFO, (long) random.nextInt(2), Setting.DELAY, random.nextInt(2) * 100L);
+                case 6 -> Map.of(Setting.MAX_MESSAGES, random.nextInt(3) * 4L);
+                default -> Map.of(Setting.MAX_DELIVERIES, 1L + random.nextInt(2));
+            };
+            String prefix = "l" + random.nextInt(2);
+            Map<String, String> labels = IntStream.range(0, random.nextInt(10) == 0 ? 40 : random.nextInt(2))
+                    .boxed()
+                    .collect(Collectors.toMap(i -> prefix + i, i -> "v" + index % 2));
+            return new Command.Configure(
+                    queue,
+                    settings,
+                    new ConfigureOptions(
+                            ConfigureOptions.Precondition.values()[Math.max(0, random.nextInt(8) - 5)],
+                            random.nextBoolean() ? null : random.nextInt(6) == 0 ? "" : anyQueue(),
+                            labels,
+                            random.nextBoolean() ? Set.of() : Set.of("l00"),
+                            time()));
+        }
+
+        /** Prepares a move as the leader does, and returns it or one of those before. */
+        private Command move(String after) {
+            MoveDeadLetters.Candidates found = state.findMovableDeadLetters(after, 3);
+            if (found != null) {
+                moves.add(found.command(found.messages().stream()
+                        .map(message ->
+                                found.prepare(message, bodies.get(List.of(message.bodyQueue(), message.body())), null))
+                        .toList()));
+            }
+            return moves.isEmpty() ? nack(after) : moves.get(Math.max(0, moves.size() - 1 - random.nextInt(3)));
         }
 
         /** Returns a message that usually has the queue's default delay and TTL. */
@@ -644,10 +817,36 @@ class StateModelTest {
         }
     }
 
+    /** A command that crashed the state, or left a snapshot that cannot be read, would stop every member for good. */
+    @Test
+    void noDecodableCommandBreaksTheState() {
+        Run run = new Run(FIRST_JOBS_SEED, InjectedBug.NONE);
+        run.run();
+        List<Run.Sent> batches = run.sent.stream().flatMap(List::stream).toList();
+        QueueState state = run.state;
+        for (long seed = 0; seed < 1_000L * SEEDS; seed++) {
+            Random random = new Random(seed);
+            byte[] bytes = Mutations.mutated(
+                    batches.get(random.nextInt(batches.size())).batch(), random);
+            List<Command> commands;
+            try {
+                commands = CommandCodec.decode(bytes).commands();
+            } catch (MalformedBytesException rejected) {
+                continue;
+            }
+            state = seed % 100 == 0 ? new QueueState(MAX_QUEUES) : state;
+            var batch = new CommandBatch(TIMER_NODE, 1, state.lastSerial(TIMER_NODE, 1) + 1, commands);
+            state.apply(state.appliedIndex() + 1, state.time() + 20, batch, Changes.NONE);
+            assertThat(QueueState.restore(state.snapshot()).hash())
+                    .as("seed %d", seed)
+                    .isEqualTo(state.hash());
+        }
+    }
+
     @Test
     @Tag("slow")
     void corruptedSnapshotsAreRejectedOrRoundTrip() {
-        Run run = new Run(1, InjectedBug.NONE);
+        Run run = new Run(FIRST_JOBS_SEED + 1, InjectedBug.NONE);
         run.run();
         byte[] snapshot = run.state.snapshot();
         int refused = 0;

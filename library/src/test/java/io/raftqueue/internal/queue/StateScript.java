@@ -1,5 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,8 +26,8 @@ import java.util.stream.Stream;
  * snapshot before every line, so each script also tests snapshots. Commands pass through the wire format.
  */
 final class StateScript implements Changes {
-    private static final Pattern SENDING =
-            Pattern.compile("([^=:~+]+)(?:=([^:~+]+))?(?::([^~+]+))?(?:~(\\d+))?(?:\\+(\\d+))?");
+    private static final Pattern SENDING = Pattern.compile(
+            "([^=:~+^@?]+)(?:=([^:~+^@?]+))?(?::([^~+^@?]+))?(?:~(\\d+))?(?:\\+(\\d+))?(?:\\^(\\d))?(?:([@?])(.+))?");
 
     private QueueState state = new QueueState(4);
     private long index;
@@ -40,10 +42,13 @@ final class StateScript implements Changes {
     private int level = CommandCodec.LEVEL;
     private final Map<String, Long> epochs = new TreeMap<>();
     private final Map<String, byte[]> batches = new TreeMap<>();
-    private final Map<String, String> bodies = new TreeMap<>();
+    private final Map<String, MessageBody> bodies = new TreeMap<>();
     private final List<String> changes = new ArrayList<>();
     private final Map<String, ReplicatedQueueStats> lastStats = new TreeMap<>();
     private final Set<Class<?>> usedCommands = new HashSet<>();
+
+    /** The move that the leader has prepared. */
+    private Command preparedMove;
 
     /** Executes one line of the script and returns its result. */
     String execute(String line) {
@@ -79,8 +84,15 @@ final class StateScript implements Changes {
             case "queues" -> orNone(state.allStats().stream().map(ReplicatedQueueStats::name));
             case "messages" -> messages(arguments.get(0));
             case "details" -> details(arguments.get(0));
+            case "find" ->
+                orNone(state.select(arguments.get(0), new Selection.Named(arguments.get(1))).stream()
+                        .map(message -> String.valueOf(message.id())));
+            case "headers" -> headers(arguments.get(0));
+            case "metadata" -> metadata(state.stats(arguments.get(0)));
+            case "available" -> String.valueOf(state.stats(arguments.get(0)).available(true));
+            case "prepare" -> prepareMove();
             case "at" -> {
-                timeOffset = Long.parseLong(arguments.get(0)) * 1_000 - 1_000 * (index + 1);
+                timeOffset = new BigDecimal(arguments.get(0)).movePointRight(3).longValueExact() - 1_000 * (index + 1);
                 yield "ok";
             }
             case "clocks" -> {
@@ -126,7 +138,7 @@ final class StateScript implements Changes {
 
     private void keepBodies(byte[] encoded) {
         for (int slot = 0; slot < CommandCodec.messageCount(encoded); slot++) {
-            bodies.put(index + "/" + slot, body(MessageCodec.decode(CommandCodec.message(encoded, slot))));
+            bodies.put(index + "/" + slot, MessageCodec.decode(CommandCodec.message(encoded, slot)));
         }
     }
 
@@ -171,6 +183,20 @@ final class StateScript implements Changes {
                         words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
                         7,
                         words.length > 4 ? words[4] : null);
+            case "takeruns" ->
+                new Command.Take(
+                        queue, Integer.parseInt(words[2]), words.length > 3 ? Long.parseLong(words[3]) : 0, true);
+            case "receive" -> receive(queue, Integer.parseInt(words[2]), Long.parseLong(words[3]));
+            case "setlease" ->
+                new DeliveryCommand.Extend(
+                        queue, uid(queue), deliveries(words[2]), 1_000 * Long.parseLong(words[3]), true);
+            case "submit" -> submit(words);
+            case "many" -> new SendingCommand.SendMany(queue.split("=")[0], targeted(words, 1));
+            case "cancel" -> new SendingCommand.Cancel(queue, words[2]);
+            case "change" -> change(words, Precondition.NONE);
+            case "create" -> change(words, Precondition.ABSENT);
+            case "update" -> change(words, Precondition.EXISTS);
+            case "move" -> preparedMove;
             case "ack" -> new DeliveryCommand.Ack(queue, uid(queue), deliveries(words[2]));
             case "nack" -> nack(words, DeliveryCommand.NackType.RETRY);
             case "release" -> nack(words, DeliveryCommand.NackType.RELEASE);
@@ -204,34 +230,95 @@ final class StateScript implements Changes {
                         queue, Arrays.stream(words).skip(2).map(this::sending).toList());
             case "finish" ->
                 new SendingCommand.AckAndSend(
-                        queue,
-                        uid(queue),
-                        deliveries(words[2]).get(0),
-                        Arrays.stream(words)
-                                .skip(3)
-                                .map(word -> word.split("=", 2))
-                                .map(parts -> new SendingCommand.TargetedSend(parts[0], sending(parts[1])))
-                                .toList());
+                        queue, uid(queue), deliveries(words[2]).get(0), targeted(words, 3));
             default -> throw new IllegalArgumentException("no such command: " + line);
         };
     }
 
-    /** Parses TEXT, optionally followed by =GROUP, :KEY, ~TTL, +DELAY. */
+    private List<SendingCommand.TargetedSend> targeted(String[] words, int from) {
+        return Arrays.stream(words)
+                .skip(from)
+                .map(word -> word.split("=", 2))
+                .map(parts -> new SendingCommand.TargetedSend(parts[0], sending(parts[1])))
+                .toList();
+    }
+
+    private Command receive(String queue, int max, long seconds) {
+        long millis = seconds == 0 ? DeliveryCommand.Lease.INSTANT : 1_000 * seconds;
+        return new DeliveryCommand.Lease(queue, max, 0, millis, 7, null, true, senderTime());
+    }
+
+    private Command submit(String[] words) {
+        List<String> all = List.of(words).subList(2, words.length);
+        String retryId = all.stream()
+                .filter(word -> word.startsWith("-retry="))
+                .findFirst()
+                .orElse(null);
+        return new SendingCommand.SendEach(
+                words[1],
+                all.stream()
+                        .filter(word -> !word.startsWith("-"))
+                        .map(this::sending)
+                        .toList(),
+                new SendingCommand.SendMode(all.contains("-existing"), all.contains("-first"), retryId));
+    }
+
+    private Command change(String[] words, Precondition precondition) {
+        Map<Setting, Long> settings = new EnumMap<>(Setting.class);
+        Map<String, String> putLabels = new TreeMap<>();
+        Set<String> removeLabels = new TreeSet<>();
+        String deadLetterQueue = null;
+        for (String word : List.of(words).subList(2, words.length)) {
+            String[] parts = word.split("=", -1);
+            if (word.startsWith("+")) {
+                putLabels.put(parts[0].substring(1), parts[1]);
+            } else if (word.startsWith("-")) {
+                removeLabels.add(word.substring(1));
+            } else if (parts[0].equals("dlq")) {
+                deadLetterQueue = parts[1];
+            } else {
+                settings.put(Setting.valueOf(parts[0]), Long.valueOf(parts[1]));
+            }
+        }
+        return new Command.Configure(
+                words[1],
+                settings,
+                new ConfigureOptions(precondition, deadLetterQueue, putLabels, removeLabels, senderTime()));
+    }
+
+    private String prepareMove() {
+        MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", 100);
+        if (found == null) {
+            return "none";
+        }
+        preparedMove = found.command(found.messages().stream()
+                .map(message -> found.prepare(
+                        message,
+                        bodies.get(bodyName(message.bodyQueue(), message.body())),
+                        message.errorQueue() == 0 ? null : payload(message.errorQueue(), message.errorBody())))
+                .toList());
+        return orNone(found.messages().stream().map(message -> String.valueOf(message.id()))) + " from " + found.queue()
+                + " to " + found.target();
+    }
+
+    /** Parses TEXT, optionally followed by =GROUP, :KEY, ~TTL, +DELAY, ^PRIORITY, and @NAME or ?NAME. */
     private SendingCommand.OutgoingMessage sending(String word) {
         Matcher parts = SENDING.matcher(word);
         if (!parts.matches()) {
             throw new IllegalArgumentException("no such message: " + word);
         }
         MessageBody plain = message(parts.group(1));
+        Map<String, String> headers = new TreeMap<>();
+        Map.of(MessageBody.GROUP, 2, MessageBody.PRIORITY, 6, MessageBody.NAME, 8)
+                .forEach((header, group) -> headers.compute(header, (name, none) -> parts.group(group)));
+        Scheduling.OnName onName = parts.group(7) == null
+                ? Scheduling.OnName.UNNAMED
+                : parts.group(7).equals("@") ? Scheduling.OnName.REPLACE : Scheduling.OnName.KEEP;
         return new SendingCommand.OutgoingMessage(
-                new MessageBody(
-                        plain.payload(),
-                        plain.contentType(),
-                        parts.group(2) == null ? Map.of() : Map.of(MessageBody.GROUP, parts.group(2)),
-                        plain.sentAtMillis(),
-                        parts.group(3)),
+                new MessageBody(plain.payload(), plain.contentType(), headers, plain.sentAtMillis(), parts.group(3)),
                 parts.group(5) == null ? -1 : 1_000 * Long.parseLong(parts.group(5)),
-                parts.group(4) == null ? -1 : 1_000 * Long.parseLong(parts.group(4)));
+                parts.group(4) == null ? -1 : 1_000 * Long.parseLong(parts.group(4)),
+                new Scheduling(parts.group(6) == null ? 0 : Integer.parseInt(parts.group(6)), onName, false));
     }
 
     /** Parses NAME=VALUE pairs. */
@@ -276,17 +363,16 @@ final class StateScript implements Changes {
     }
 
     private Command.Returned returned(String word) {
-        String[] parts = word.split("=");
-        return new Command.Returned(Long.parseLong(parts[0]), message(parts[1]));
+        String[] parts = word.split("=", 2);
+        return new Command.Returned(Long.parseLong(parts[0]), sending(parts[1]).message());
     }
 
     private MessageBody message(String text) {
-        return new MessageBody(
-                text.getBytes(StandardCharsets.UTF_8),
-                "text/plain",
-                Map.of(),
-                1_000 * (index + 1 + senderClockOffset),
-                null);
+        return new MessageBody(text.getBytes(StandardCharsets.UTF_8), "text/plain", Map.of(), senderTime(), null);
+    }
+
+    private long senderTime() {
+        return 1_000 * (index + 1 + senderClockOffset);
     }
 
     private String text(List<Result> results) {
@@ -306,6 +392,13 @@ final class StateScript implements Changes {
             return "requeued " + requeued.count();
         } else if (result instanceof Result.SentEach sent) {
             return "ids " + sent.ids().stream().map(String::valueOf).collect(Collectors.joining(" "));
+        } else if (result instanceof Result.Runs runs) {
+            return runs.parts().stream().map(this::text).collect(Collectors.joining(" | "));
+        } else if (result instanceof Result.Outcomes sent) {
+            return orNone(sent.outcomes().stream().map(StateScript::outcome));
+        } else if (result instanceof Result.Cancelled cancelled) {
+            return (cancelled.id() == 0 ? "nothing waits" : "cancelled " + cancelled.id())
+                    + leasedNote(cancelled.leasedId());
         } else if (result instanceof Result.Done) {
             return "done";
         } else if (result instanceof Result.PutBack back) {
@@ -322,10 +415,32 @@ final class StateScript implements Changes {
         throw new IllegalStateException("unexpected " + result);
     }
 
+    private static String outcome(Result.SendOutcome outcome) {
+        return outcome.id() + " " + outcome.kind().name().toLowerCase(Locale.ROOT)
+                + (outcome.replacedId() == 0 ? "" : " " + outcome.replacedId()) + leasedNote(outcome.leasedId());
+    }
+
+    private static String leasedNote(long id) {
+        return id == 0 ? "" : " (" + id + " is leased)";
+    }
+
+    private String headers(String queue) {
+        return orNone(state.messages(queue, EnumSet.allOf(StoredState.class), 0, 100).stream()
+                .map(message -> message.id() + " "
+                        + bodies.get(bodyName(message.bodyQueue(), message.body()))
+                                .headers()));
+    }
+
+    private static String metadata(ReplicatedQueueStats stats) {
+        QueueMetadata metadata = stats.metadata();
+        return "created at %d, modified at %d, %s"
+                .formatted(metadata.createdAtMillis() / 1_000, metadata.modifiedAtMillis() / 1_000, metadata.labels());
+    }
+
     private String taken(Result.Taken taken) {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < taken.count(); i++) {
-            texts.add(taken.firstId() + i + "=" + bodies.get(bodyName(taken.bodyQueue(), taken.firstBody() + i)));
+            texts.add(taken.firstId() + i + "=" + payload(taken.bodyQueue(), taken.firstBody() + i));
         }
         return String.join(" ", texts);
     }
@@ -335,12 +450,11 @@ final class StateScript implements Changes {
         for (int i = 0; i < leased.count(); i++) {
             texts.add("%d@%d=%s"
                     .formatted(
-                            leased.firstId() + i,
-                            leased.entry(),
-                            bodies.get(bodyName(leased.bodyQueue(), leased.firstBody() + i))));
+                            leased.firstId() + i, leased.entry(), payload(leased.bodyQueue(), leased.firstBody() + i)));
         }
         return "leased " + String.join(" ", texts) + " for " + leased.leaseMillis() / 1_000 + " s, delivery "
-                + leased.deliveryCount();
+                + leased.deliveryCount()
+                + (leased.firstDeliveredAtMillis() == 0 ? "" : ", first at " + leased.firstDeliveredAtMillis() / 1_000);
     }
 
     private String messages(String queue) {
@@ -348,9 +462,7 @@ final class StateScript implements Changes {
                 .map(message -> message.id() + " " + message.state().name().toLowerCase(Locale.ROOT)
                         + (message.until() == 0 ? "" : " until " + message.until() / 1_000)
                         + (message.deliveries() == 0 ? "" : " #" + message.deliveries())
-                        + (message.errorQueue() == 0
-                                ? ""
-                                : " " + bodies.get(bodyName(message.errorQueue(), message.errorBody())))));
+                        + (message.errorQueue() == 0 ? "" : " " + payload(message.errorQueue(), message.errorBody()))));
     }
 
     private String details(String queue) {
@@ -390,7 +502,7 @@ final class StateScript implements Changes {
 
     private String waiting(String queue, int limit) {
         return orNone(state.waiting(queue, 0, limit).stream()
-                .map(message -> message.id() + "=" + bodies.get(bodyName(message.bodyQueue(), message.body()))));
+                .map(message -> message.id() + "=" + payload(message.bodyQueue(), message.body())));
     }
 
     @Override
@@ -432,8 +544,8 @@ final class StateScript implements Changes {
         return count == 1 ? "" + first : first + ".." + (first + count - 1);
     }
 
-    private static String body(MessageBody message) {
-        return new String(message.payload(), StandardCharsets.UTF_8);
+    private String payload(long bodyQueue, long body) {
+        return new String(bodies.get(bodyName(bodyQueue, body)).payload(), StandardCharsets.UTF_8);
     }
 
     private static String bodyName(long queueUid, long id) {
