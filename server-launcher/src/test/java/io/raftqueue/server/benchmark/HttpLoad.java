@@ -10,25 +10,46 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
-/** Connections that each repeat one request. A single thread drives them all, to leave the processors to the server. */
+/** Connections with one request in flight each. A single thread drives them all, to leave the processors to the server. */
 final class HttpLoad {
     private static final String LENGTH = "Content-Length: ";
 
+    /**
+     * @param next maps a response to the next request, and the empty string to the first
+     */
+    private record Connection(SocketChannel channel, ByteBuffer response, UnaryOperator<String> next) {
+        void send(String previousResponse) throws IOException {
+            ByteBuffer request = ByteBuffer.wrap(next.apply(previousResponse).getBytes(StandardCharsets.US_ASCII));
+            while (request.hasRemaining()) {
+                channel.write(request);
+            }
+        }
+    }
+
     private HttpLoad() {}
 
-    /** Returns the responses per second. Throws if any response is not a success. */
+    /** Repeats one request, and returns the responses per second. Throws if any response is not a success. */
     static double perSecond(HostPort server, int connections, String request, Duration time) throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocateDirect(request.length()).put(request.getBytes(StandardCharsets.US_ASCII));
+        return perSecond(server, connections, () -> response -> request, time);
+    }
+
+    /** The same, with requests that depend on the responses of their connection. */
+    static double perSecond(HostPort server, int connections, Supplier<UnaryOperator<String>> scripts, Duration time)
+            throws IOException {
         try (Selector selector = Selector.open()) {
             try {
                 for (int i = 0; i < connections; i++) {
                     SocketChannel channel = SocketChannel.open(server.resolve());
-                    channel.setOption(StandardSocketOptions.TCP_NODELAY, true).write(bytes.rewind());
-                    channel.configureBlocking(false)
-                            .register(selector, SelectionKey.OP_READ, ByteBuffer.allocate(4096));
+                    var connection = new Connection(channel, ByteBuffer.allocate(32 << 10), scripts.get());
+                    channel.setOption(StandardSocketOptions.TCP_NODELAY, true)
+                            .configureBlocking(false)
+                            .register(selector, SelectionKey.OP_READ, connection);
+                    connection.send("");
                 }
-                return repeat(selector, bytes, time);
+                return repeat(selector, time);
             } finally {
                 for (SelectionKey key : selector.keys()) {
                     key.channel().close();
@@ -37,21 +58,22 @@ final class HttpLoad {
         }
     }
 
-    private static double repeat(Selector selector, ByteBuffer request, Duration time) throws IOException {
+    private static double repeat(Selector selector, Duration time) throws IOException {
         long responses = 0;
         long start = System.nanoTime();
         while (System.nanoTime() - start < time.toNanos()) {
             selector.select(100);
             for (SelectionKey key : selector.selectedKeys()) {
-                var channel = (SocketChannel) key.channel();
-                var response = (ByteBuffer) key.attachment();
-                if (channel.read(response) < 0) {
+                var connection = (Connection) key.attachment();
+                ByteBuffer buffer = connection.response();
+                if (connection.channel().read(buffer) < 0) {
                     throw new EOFException("the server closed a connection");
-                } else if (isComplete(
-                        new String(response.array(), 0, response.position(), StandardCharsets.ISO_8859_1))) {
+                }
+                var response = new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1);
+                if (isComplete(response)) {
                     responses++;
-                    response.clear();
-                    channel.write(request.rewind());
+                    buffer.clear();
+                    connection.send(response);
                 }
             }
             selector.selectedKeys().clear();

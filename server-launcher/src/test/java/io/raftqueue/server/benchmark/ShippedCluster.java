@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Three nodes started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
+ * Nodes, three by default, started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
  * checkout.
  */
 final class ShippedCluster implements AutoCloseable {
@@ -33,11 +33,15 @@ final class ShippedCluster implements AutoCloseable {
     }
 
     ShippedCluster(Path directory, Map<String, String> environment) throws IOException {
+        this(directory, environment, 3);
+    }
+
+    ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
         programs = new ProcessGroup(directory);
-        String members = IntStream.range(0, 3)
+        String members = IntStream.range(0, nodes)
                 .mapToObj(i -> "node" + i + "=localhost:" + FreePorts.one())
                 .collect(Collectors.joining(","));
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < nodes; i++) {
             http.add(new HostPort("localhost", FreePorts.one()));
             programs.start(
                     "node" + i, environment, SCRIPT, "-id=node" + i, "-members=" + members, "-haddr=" + http.get(i));

@@ -41,16 +41,22 @@ public final class DeadLetterMonitor {
             long added = total - before.logged();
             if (isLeader && added > 0 && now - before.quietUntil() >= 0) {
                 LOG.warn(
-                        "queue {} has {} new dead letter{}, and {} in all: GET /queues/{}/messages?state=dead shows why,"
-                                + " and so does deadLetters()",
+                        "queue {} has {} new dead letter{}{}",
                         queue.name(),
                         added,
                         added == 1 ? "" : "s",
-                        queue.deliveries().dead(),
-                        queue.name());
+                        whereToLook(queue));
                 before = new Seen(queue.uid(), total, now + MINUTE_NANOS);
             }
             seen.put(queue.name(), before);
         }
+    }
+
+    private static String whereToLook(ReplicatedQueueStats queue) {
+        String target = queue.settings().deadLetterQueue();
+        return target != null
+                ? "; failed and rejected ones are moved to queue " + target + ", where the header :error shows why"
+                : ", and " + queue.deliveries().dead() + " in all: GET /queues/" + queue.name()
+                        + "/messages?state=dead shows why, and so does deadLetters()";
     }
 }
