@@ -56,12 +56,13 @@ groups:
         for: 2m
         annotations: { summary: "{{ $labels.member }} is lagging behind the leader." }
 
+      # A queue that delivers at half of its rate limit or more is expected to have a backlog.
       - alert: QueueNobodyTakes
-        expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000
+        expr: max by (job, queue) (raftqueue_queue_oldest_age_millis) > 600000 unless on (job, queue) (max by (job, queue) (raftqueue_queue_rate_limit) > 0 and max by (job, queue) (increase(raftqueue_queue_acknowledged_total[10m]) + increase(raftqueue_queue_taken_total[10m])) >= floor(300 * max by (job, queue) (raftqueue_queue_rate_limit)))
         annotations: { summary: "The oldest message in {{ $labels.queue }} has waited for over ten minutes. Check that its workers are running." }
 
       - alert: QueueGroupsBlocked
-        expr: max by (job, queue) (min_over_time(raftqueue_queue_blocked[5m])) > 0 and max by (job, queue) (min_over_time(raftqueue_queue_oldest_age_millis[5m])) > 60000 and (max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) > 0 or max by (job, queue) (increase(raftqueue_queue_acknowledged_total[5m])) == 0)
+        expr: max by (job, queue) (min_over_time(raftqueue_queue_blocked[5m])) > 0 and max by (job, queue) (min_over_time(raftqueue_queue_oldest_age_millis[5m])) > 60000 and (max by (job, queue) (increase(raftqueue_queue_failed_total[10m])) > 0 or max by (job, queue) (increase(raftqueue_queue_acknowledged_total[5m])) == 0 unless on (job, queue) (raftqueue_queue_rate_limit > 0 and raftqueue_queue_rate_limit * 300 < 2))
         for: 1m
         annotations: { summary: "Messages in {{ $labels.queue }} are stuck behind an earlier message of their group. queue status names the message and its error." }
 

@@ -93,6 +93,16 @@ public final class Metric {
                     "1 if this node refuses leases from the queue because dead letters take too much heap: "
                             + "requeue or delete some",
                     queue -> queue.leasesRefused() ? 1 : 0),
+            new Kind<>(
+                    "raftqueue_queue_rate_limit",
+                    false,
+                    "Deliveries per second that the queue's rateLimit allows, or 0 if it has none: a backlog that drains at this rate needs no more workers",
+                    queue -> {
+                        RateLimit limit = queue.settings().rateLimit();
+                        return limit == null
+                                ? 0
+                                : 1000.0 * limit.messages() / limit.period().toMillis();
+                    }),
             queue(
                     "dead_lettered_total",
                     "Messages dead-lettered: they reached the delivery limit, were rejected or expired",

@@ -55,6 +55,8 @@ class InterfaceParityTest {
             List.of(
                     "RaftQueue.send",
                     "RaftQueue.sendAll",
+                    "RaftQueue.submit",
+                    "RaftQueue.submitAll",
                     "RaftQueue.poll",
                     "RaftQueue.lease",
                     "RaftQueue.ack",

@@ -83,7 +83,9 @@ final class DescribedBean extends StandardEmitterMBean {
 
     @Override
     protected int getImpact(MBeanOperationInfo info) {
-        return info.getName().startsWith("browse") ? MBeanOperationInfo.INFO : MBeanOperationInfo.ACTION;
+        return info.getName().startsWith("browse") || info.getName().equals("find")
+                ? MBeanOperationInfo.INFO
+                : MBeanOperationInfo.ACTION;
     }
 
     private Parameter parameter(MBeanOperationInfo operation, int sequence) {

@@ -1,5 +1,6 @@
 package io.raftqueue.jmx;
 
+import io.raftqueue.Cancellation;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueSettings;
@@ -184,7 +185,8 @@ final class QueueBean implements QueueMXBean {
         QueueStats stats = node.queueStats(name);
         Map<String, String> settings = new LinkedHashMap<>();
         if (stats != null) {
-            QueueSetting.ALL.forEach(setting -> settings.put(setting.name(), setting.text(stats.settings())));
+            QueueSetting.shown(stats.settings())
+                    .forEach(setting -> settings.put(setting.name(), setting.text(stats.settings())));
         }
         return settings;
     }
@@ -269,8 +271,40 @@ final class QueueBean implements QueueMXBean {
     @Override
     public String changeSetting(String name, String value) {
         QueueSetting setting = QueueSetting.named(name);
-        UnaryOperator<QueueSettings> change = QueueSetting.change(Map.of(setting, setting.parse(value.trim())));
+        UnaryOperator<QueueSettings> change = QueueSetting.change(Map.of(setting, value.trim()));
         PlainErrors.join(() -> node.configureQueue(this.name, change));
         return name + " of queue " + this.name + " is " + value.trim() + " now, on all members";
+    }
+
+    @Override
+    public String resetSetting(String name) {
+        QueueSetting setting = QueueSetting.named(name);
+        PlainErrors.join(
+                () -> node.configureQueue(this.name, QueueSetting.change(Map.of(setting, setting.defaultText()))));
+        return name + " of queue " + this.name + " is " + (setting.optional() ? "unset" : setting.defaultText())
+                + " now, on all members";
+    }
+
+    @Override
+    public MessageRow find(String name) {
+        return PlainErrors.call(() -> {
+            MessageStatus<EncodedMessage> found = queue.find(name);
+            if (found == null) {
+                throw new IllegalArgumentException("queue " + this.name + " has no message named " + name);
+            }
+            return MessageRow.of(found);
+        });
+    }
+
+    @Override
+    public String cancel(String name) {
+        Cancellation result = PlainErrors.call(() -> queue.cancel(name));
+        String leased = result.leasedId() == 0
+                ? ""
+                : "; message " + result.leasedId() + " of that name is leased, and was left alone";
+        if (!result.cancelled()) {
+            throw new IllegalArgumentException("queue " + this.name + " has no waiting message named " + name + leased);
+        }
+        return "message " + result.cancelledId() + " is cancelled, on all members" + leased;
     }
 }

@@ -101,7 +101,8 @@ public interface QueueMXBean {
     @Description("Whether the queue is paused: nothing can be received or leased, but sends still work")
     boolean isPaused();
 
-    @Description("All settings of the queue, by the names that changeSetting accepts")
+    @Description(
+            "The settings of the queue, by the names that changeSetting accepts; optional ones only if they are set")
     Map<String, String> getSettings();
 
     @Description("Lists messages from the head of the queue, with their states; removes nothing")
@@ -148,5 +149,37 @@ public interface QueueMXBean {
     @Description("Changes one setting of this queue on all members")
     String changeSetting(
             @Description("The name of the setting, as Settings shows it") String name,
-            @Description("The new value: a whole number, a duration such as 30s, or true or false") String value);
+            @Description(
+                            "The new value: a whole number, a duration such as 30s, true or false, a rate such as 10/s, or a queue name")
+                    String value);
+
+    /**
+     * Restores the default of a setting.
+     *
+     * @since 0.3.0
+     */
+    @Description("Restores the default of one setting on all members; this unsets rateLimit or deadLetterQueue")
+    default String resetSetting(@Description("The name of the setting, as Settings shows it") String name) {
+        throw new UnsupportedOperationException("resetSetting");
+    }
+
+    /**
+     * Finds a message by its name.
+     *
+     * @since 0.3.0
+     */
+    @Description("Shows the message with a name; removes nothing")
+    default MessageRow find(@Description("The name with which the message was sent") String name) {
+        throw new UnsupportedOperationException("find");
+    }
+
+    /**
+     * Cancels a message by its name.
+     *
+     * @since 0.3.0
+     */
+    @Description("Permanently deletes the ready or delayed message with a name")
+    default String cancel(@Description("The name with which the message was sent") String name) {
+        throw new UnsupportedOperationException("cancel");
+    }
 }

@@ -118,9 +118,14 @@ class OpenApiTest {
     @Test
     void aQueueAndItsMessagesAreAsDescribed() throws IOException {
         JsonNode schemas = description.path("components").path("schemas");
+        RawHttp.once(http.address(), "PUT /queues/failed", "{\"fifo\":true}");
+        RawHttp.once(http.address(), "PUT /queues/full", """
+                {"rateLimit":"1/s","maxLeased":1,"deadLetterQueue":"failed","maxMessageBytes":9,"fifo":true,"labels":{"a":"b"}}""");
+        RawHttp.once(http.address(), "POST /queues/orders/messages?name=a&priority=1", "urgent");
         JsonNode queue = json("/queues/orders");
         assertThat(names(schemas.path("Queue").path("properties"))).isEqualTo(names(queue));
-        assertThat(names(schemas.path("Settings").path("properties"))).isEqualTo(names(queue.path("settings")));
+        assertThat(names(schemas.path("Settings").path("properties")))
+                .isEqualTo(names(json("/queues/full").path("settings")));
         assertThat(names(schemas.path("Message").path("properties")))
                 .containsAll(
                         names(json("/queues/orders/messages").path("messages").path(0)))
@@ -188,7 +193,7 @@ class OpenApiTest {
                 }
             }
         }
-        assertThat(sent).isEqualTo(8);
+        assertThat(sent).isEqualTo(9);
     }
 
     private void assertAccepted(String operation, String path, String type, JsonNode example) throws IOException {

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -43,7 +44,7 @@ class TablesTest {
 
     private static String text(Object value) {
         if (!(value instanceof Duration time) || time.isZero()) {
-            return value instanceof Duration ? "0" : value.toString();
+            return value instanceof Duration ? "0" : Objects.toString(value, "none");
         }
         return time.toSeconds() < 60 ? time.toSeconds() + " s" : time.toMinutes() + " min";
     }

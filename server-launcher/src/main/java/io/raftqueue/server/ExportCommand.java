@@ -1,10 +1,10 @@
 package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.http.MessageLines;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.SettingsJson;
+import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import io.raftqueue.server.client.terminal.Output;
@@ -73,7 +73,7 @@ final class ExportCommand implements Callable<Integer> {
         try {
             NodeDirectory source = NodeDirectory.at(Path.of(OptionValue.expandHome(directory)));
             if (withSettings) {
-                writeSettings(source.settings(), out);
+                writeSettings(((QueueDefinition.Source) source).definitions(), out);
             }
             missing = source.messages(name -> existing.add(name) && isSelected(name), message -> {
                 if (showProgress) {
@@ -113,8 +113,8 @@ final class ExportCommand implements Callable<Integer> {
         return queues.isEmpty() || queues.contains(queue);
     }
 
-    private void writeSettings(Map<String, QueueSettings> settings, OutputStream out) throws IOException {
-        for (Map.Entry<String, QueueSettings> queue : settings.entrySet()) {
+    private void writeSettings(Map<String, QueueDefinition> settings, OutputStream out) throws IOException {
+        for (Map.Entry<String, QueueDefinition> queue : settings.entrySet()) {
             if (isSelected(queue.getKey())) {
                 var line = new StringBuilder("{\"queue\":" + Json.quote(queue.getKey()) + ",\"queueSettings\":");
                 out.write((SettingsJson.write(line, queue.getValue()) + "}\n").getBytes(StandardCharsets.UTF_8));

@@ -51,6 +51,8 @@ final class SingleCommandLine implements ServerOptions.Program {
             PeekCommand.class,
             PeekCommand.Tail.class,
             SearchCommand.class,
+            SearchCommand.Find.class,
+            MessageCommands.Cancel.class,
             WorkCommand.class,
             QueueCommands.ListQueues.class,
             QueueCommands.SetSettings.class,

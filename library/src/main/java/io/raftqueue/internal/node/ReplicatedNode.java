@@ -273,22 +273,37 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
 
     @Override
     public CompletableFuture<List<SendResult>> sendAtomicallyAsync(Consumer<Sends> sends) {
+        return sendAtomicallyAsync(sends, this::submitMany);
+    }
+
+    @Override
+    public CompletableFuture<List<SendResult>> sendAtomicallyAs(RaftQueue<?> view, Consumer<Sends> sends) {
+        return sendAtomicallyAsync(sends, all -> ((ReplicatedQueue<?>) view).propose(sendMany(all)));
+    }
+
+    private CompletableFuture<List<SendResult>> sendAtomicallyAsync(
+            Consumer<Sends> sends, Function<List<TargetedSend>, CompletableFuture<Result>> submit) {
         return Calls.orFailed(() -> {
             List<TargetedSend> all = CollectedSends.collect(this, false, sends);
             return all.isEmpty()
                     ? CompletableFuture.completedFuture(List.of())
-                    : Calls.completeOn(submitMany(all), result -> results(all, result), threads);
+                    : Calls.completeOn(submit.apply(all), result -> results(all, result), threads);
         });
     }
 
     private CompletableFuture<Result> submitMany(List<TargetedSend> sends) {
         checkRunning();
+        SendingCommand.SendMany command = sendMany(sends);
+        workers.onCommand();
+        return backend.submit(command, deadline(options.deadline()));
+    }
+
+    private static SendingCommand.SendMany sendMany(List<TargetedSend> sends) {
         String excess = CollectedSends.excess(sends);
         if (excess != null) {
             throw new MessageTooLargeException(excess);
         }
-        workers.onCommand();
-        return backend.submit(new SendingCommand.SendMany(sends.get(0).queue(), sends), deadline(options.deadline()));
+        return new SendingCommand.SendMany(sends.get(0).queue(), sends);
     }
 
     private List<SendResult> results(List<TargetedSend> sends, Result result) {

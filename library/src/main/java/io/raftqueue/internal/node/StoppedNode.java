@@ -13,7 +13,7 @@ import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
-import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.settings.QueueDefinition;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link NodeDirectory} on the data directory of a node that is not running. */
-public final class StoppedNode implements NodeDirectory {
+public final class StoppedNode implements NodeDirectory, QueueDefinition.Source {
     private static final Set<StoredState> ALL = EnumSet.allOf(StoredState.class);
     private static final int PAGE_SIZE = 4_096;
 
@@ -101,12 +101,19 @@ public final class StoppedNode implements NodeDirectory {
 
     @Override
     public Map<String, QueueSettings> settings() {
+        var settings = new TreeMap<String, QueueSettings>();
+        definitions().forEach((queue, definition) -> settings.put(queue, definition.settings()));
+        return settings;
+    }
+
+    @Override
+    public Map<String, QueueDefinition> definitions() {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
-            var settings = new TreeMap<String, QueueSettings>();
+            var definitions = new TreeMap<String, QueueDefinition>();
             for (ReplicatedQueueStats queue : replica.state().allStats()) {
-                settings.put(queue.name(), SettingValues.toPublic(queue.settings()));
+                definitions.put(queue.name(), QueueDefinition.of(queue));
             }
-            return settings;
+            return definitions;
         }
     }
 
@@ -140,7 +147,8 @@ public final class StoppedNode implements NodeDirectory {
                 found.id(),
                 body.payload(),
                 body.contentType(),
-                body.headers(),
+                // Also if it is leased: an import makes it ready, and it must not take the name from its successor.
+                (found.lostName() ? StoredBody.withoutName(body) : body).headers(),
                 Instant.ofEpochMilli(body.sentAtMillis()),
                 body.key());
         var status = new MessageStatus<>(

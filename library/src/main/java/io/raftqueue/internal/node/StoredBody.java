@@ -46,7 +46,7 @@ record StoredBody(StoredMessage message, MessageBody body) {
     }
 
     /** A listing shows a name only once among waiting messages, and an export must not replace one by the other. */
-    private static MessageBody withoutName(MessageBody body) {
+    static MessageBody withoutName(MessageBody body) {
         var headers = new TreeMap<>(body.headers());
         headers.remove(MessageBody.NAME);
         return body.withHeaders(headers);

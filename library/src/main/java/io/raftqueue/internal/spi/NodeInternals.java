@@ -4,11 +4,15 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendResult;
+import io.raftqueue.Sends;
 import io.raftqueue.internal.remote.server.ClientService;
 import io.raftqueue.internal.tls.NodeTls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -91,5 +95,13 @@ public interface NodeInternals {
      */
     default <T> @Nullable RaftQueue<T> numbered(RaftQueue<T> queue, long session, long request) {
         return null;
+    }
+
+    /**
+     * Sends to several queues in one step, with the timeout and the request number of a view of any of this node's
+     * queues.
+     */
+    default CompletableFuture<List<SendResult>> sendAtomicallyAs(RaftQueue<?> view, Consumer<Sends> sends) {
+        return view.node().sendAtomicallyAsync(sends);
     }
 }

@@ -5,6 +5,7 @@ import {prettyPrint} from './json.js';
 import {queuePath, request} from './server.js';
 
 const PREVIEW_LENGTH = 240;
+const NAME_LENGTH = 24;
 const MAX_TEXT_LENGTH = 200_000;
 const MAX_HEX_BYTES = 4_096;
 const IDS_PER_REQUEST = 200;
@@ -60,10 +61,19 @@ function hex(data) {
   return lines.join('\n');
 }
 
+/** Returns the last error of a message, which a moved dead letter carries in a header. */
+const lastError = message => message.error ?? message.headers?.[':error'];
+
+/** Describes where a moved dead letter came from, or returns null. */
+function origin(message) {
+  const [queue, id, deliveries, source] = message.headers?.[':origin']?.split(' ') ?? [];
+  return source ? `message ${id} of ${queue}${source === queue ? '' : `, through ${source}`}, after ${deliveries} ${deliveries === '1' ? 'delivery' : 'deliveries'}` : null;
+}
+
 /** Returns the short remark in a message's row, or a falsy value. */
 function remark(message) {
   const holder = message.state === 'leased' && (message.holder ? `held by ${message.holder}` : message.member && `leased via ${message.member}`);
-  return holder || message.error?.trim().split('\n')[0] || (message.blockedBy && `waits for message ${message.blockedBy}`);
+  return holder || lastError(message)?.trim().split('\n')[0] || (message.blockedBy && `waits for message ${message.blockedBy}`);
 }
 
 /** A list of expandable messages. `selectable` is for dead letters. */
@@ -114,10 +124,12 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     h('summary', {},
       h('span', {class: 'id'}, message.id),
       showState && h('span', {class: 'tag'}, message.state),
+      message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
+      message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
-      note && h('span', {class: message.error && message.state !== 'leased' ? 'error' : 'remark'}, note)));
+      note && h('span', {class: lastError(message) && message.state !== 'leased' ? 'error' : 'remark'}, note)));
     return h('div', {class: 'row'}, selectable && admin && checkbox(message), details);
   }
 
@@ -129,6 +141,9 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
       ['Size', bytes(body.sent.length)],
       ['Key', message.key],
       ['Group', message.group],
+      ['Priority', message.priority],
+      ['Name', message.name],
+      ['Origin', origin(message)],
       ['Deliveries', message.deliveryCount],
       ['Waits for message', message.blockedBy],
       ['Reason', message.reason],
@@ -137,11 +152,13 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
       [state === 'leased' ? 'Worker’s node' : 'Last worker’s node', message.member],
       ['Leased until', message.leasedUntil && formatTime(message.leasedUntil)],
       ['Delayed until', message.delayedUntil && new Date(message.delayedUntil).toLocaleString()],
-      ...Object.entries(message.headers ?? {}).map(([name, value]) => [`Header ${name}`, value]),
+      ...Object.entries(message.headers ?? {})
+        .filter(([name]) => !(name === ':origin' && origin(message)) && !(name === ':error' && message.error == null))
+        .map(([name, value]) => [`Header ${name}`, value]),
     ];
     const truncated = body.text.length > MAX_TEXT_LENGTH || (body.kind === 'bytes' && body.sent.length > MAX_HEX_BYTES);
     return h('div', {class: 'detail'},
-      message.error && h('p', {class: 'error-text'}, message.error),
+      lastError(message) && h('p', {class: 'error-text'}, lastError(message)),
       h('pre', {tabindex: 0, 'aria-label': `Body of message ${message.id}`}, body.text.slice(0, MAX_TEXT_LENGTH)),
       truncated && h('p', {class: 'muted'}, 'Truncated. Save the message to see all of it.'),
       h('dl', {}, properties.filter(([, value]) => value != null && value !== '')

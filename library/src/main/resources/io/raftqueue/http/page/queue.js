@@ -13,7 +13,7 @@ import {ratesBetween} from './poller.js';
 const PAGE_SIZE = 50;
 const SPAN = 15 * 60_000;
 const STATES = {
-  ready: 'Ready: waiting for a worker, in delivery order.',
+  ready: 'Ready: waiting for a worker, in the order sent. Higher priorities are delivered first.',
   leased: 'Leased: being processed by a worker.',
   delayed: 'Delayed: sent with a delay, or waiting for a retry.',
   dead: 'Dead letters: messages that failed too often, were rejected, or expired.',
@@ -242,12 +242,13 @@ export function queueView(name, initialState, initialParams, poller, back) {
       points.push({at, sent: stats.in, done: stats.out, ready: stats.ready});
     }
     charts.forEach(item => item.show(points));
-    setText(tag, stats.full ? 'full' : stats.paused ? 'paused' : '');
+    setText(tag, stats.full ? 'full' : stats.paused ? 'paused' : stats.heldBackBy ? 'held back' : '');
     setAttr(tag, 'class', stats.full ? 'tag critical' : 'tag');
     setText(pause, stats.paused ? 'Resume' : 'Pause');
     setText(facts, `${bytes(stats.bytes)} waiting`
       + `${stats.ready ? ` · oldest ${duration(parseMillis(stats.oldestAge))}` : ''}`
       + `${stats.blocked ? ` · ${count(stats.blocked)} blocked by their group` : ''}`
+      + `${stats.heldBackBy ? ` · held back by ${stats.heldBackBy}` : ''}`
       + `${stats.failing ? ` · ${rate(stats.failing)} failed/s` : ''}`
       + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
     for (const tab of tabs) {

@@ -115,7 +115,8 @@ function makeRow(queue) {
 
 function updateRow(row, queue) {
   const state = row.querySelector('.tag');
-  setText(state, queue.full ? 'full' : queue.paused ? 'paused' : '');
+  setText(state, queue.full ? 'full' : queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : '');
+  setAttr(state, 'title', queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null);
   setAttr(state, 'class', queue.full ? 'tag critical' : 'tag');
   COLUMNS.slice(1).forEach((column, i) => {
     const value = column.value(queue);

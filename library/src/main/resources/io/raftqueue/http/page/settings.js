@@ -14,11 +14,20 @@ const HINTS = {
   keepExpired: 'Expired messages are dead-lettered instead of dropped.',
   deduplicationWindow: 'How long idempotency keys are remembered.',
   paused: 'Stops deliveries. Sends still work.',
+  rateLimit: 'Deliveries over all workers, such as 10/s or 100/m. Empty means no limit.',
+  maxLeased: 'Messages leased at once, over all workers. 0 means no limit.',
+  deadLetterQueue: 'An existing queue to which failed and rejected messages move. Empty keeps them here.',
+  maxMessageBytes: 'Larger payloads are rejected. 0 means the limit of the node.',
 };
+
+/** The node omits these while they are not set. */
+const UNSET = {rateLimit: '', maxLeased: 0, deadLetterQueue: '', maxMessageBytes: 0};
 
 /** The settings form of a queue. Only changed settings are submitted. */
 export async function settingsForm(queue, admin, onChange) {
-  let {settings} = JSON.parse(await request('GET', queuePath(queue)));
+  const {fifo, labels = {}, ...stored} = JSON.parse(await request('GET', queuePath(queue))).settings;
+  let settings = {...Object.fromEntries(Object.entries(stored).filter(([name]) => !(name in UNSET))), ...UNSET, ...stored};
+  const fixed = [...fifo ? [['Kind', 'SQS FIFO queue']] : [], ...Object.entries(labels).map(([name, value]) => [`Label ${name}`, value])];
   const inputs = {};
   const errorText = h('p', {class: 'error-text', role: 'alert'});
   const fields = Object.entries(settings).map(([name, value]) => {
@@ -35,6 +44,9 @@ export async function settingsForm(queue, admin, onChange) {
       return input.checked;
     }
     const text = input.value.trim();
+    if (text === '' && name in UNSET) {
+      return UNSET[name];
+    }
     return typeof settings[name] === 'number' && /^\d{1,15}$/.test(text) ? Number(text) : text;
   };
 
@@ -56,6 +68,7 @@ export async function settingsForm(queue, admin, onChange) {
     },
   },
   h('div', {class: 'fields'}, fields),
+  fixed.length > 0 && h('div', {class: 'detail'}, h('dl', {}, fixed.map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value))))),
   errorText,
   h('div', {class: 'buttons'}, admin ? h('button', {class: 'primary'}, 'Save')
     : h('p', {class: 'muted'}, 'Changing settings requires the admin role.')));

@@ -17,6 +17,7 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -83,12 +84,30 @@ public final class Json {
         }
     }
 
+    /** Returns an object of strings as JSON. */
+    static String object(Map<String, String> members) {
+        var json = new StringBuilder("{");
+        members.forEach((name, value) -> {
+            quote(json.append(json.length() == 1 ? "" : ","), name).append(':');
+            quote(json, value);
+        });
+        return json.append('}').toString();
+    }
+
     /** Returns the string at the parser's position. Throws for any other type of value. */
     public static String text(String name, JsonParser value) throws IOException {
         if (value.currentToken() != JsonToken.VALUE_STRING) {
             throw new IOException(name + " is " + kind(value.currentToken()) + ", not a string");
         }
         return value.getText();
+    }
+
+    /** Returns the boolean at the parser's position. Throws for any other type of value. */
+    static boolean flag(String name, JsonParser value) throws IOException {
+        if (!value.currentToken().isBoolean()) {
+            throw new IOException(name + " is " + kind(value.currentToken()) + ", not true or false");
+        }
+        return value.getBooleanValue();
     }
 
     /** Returns the error message without the input excerpt that Jackson adds. */

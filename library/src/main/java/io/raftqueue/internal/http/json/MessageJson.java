@@ -28,9 +28,6 @@ public final class MessageJson {
     /** A multiple of three, so that only the end has padding. */
     private static final int BASE64_STEP = 3 << 10;
 
-    /** The header that carries a message's group: see {@link io.raftqueue.Message}. */
-    private static final String GROUP = ":group";
-
     public static final String OCTETS = "application/octet-stream";
 
     /** How a payload is represented in a response. */
@@ -79,17 +76,20 @@ public final class MessageJson {
             out.write(",\"key\":" + Json.quote(message.key()));
         }
         var declared = new TreeMap<>(message.headers());
-        String group = declared.remove(GROUP);
+        String group = declared.remove(ReservedHeaders.GROUP);
         if (group != null) {
             out.write(",\"group\":" + Json.quote(group));
         }
+        int priority = ReservedHeaders.priority(declared.remove(ReservedHeaders.PRIORITY));
+        if (priority > 0) {
+            out.write(",\"priority\":" + priority);
+        }
+        String name = declared.remove(ReservedHeaders.NAME);
+        if (name != null) {
+            out.write(",\"name\":" + Json.quote(name));
+        }
         if (!declared.isEmpty()) {
-            var headers = new StringBuilder();
-            declared.forEach((name, value) -> {
-                Json.quote(headers.append(headers.isEmpty() ? "" : ","), name).append(':');
-                Json.quote(headers, value);
-            });
-            out.write(",\"headers\":{" + headers + "}");
+            out.write(",\"headers\":" + Json.object(declared));
         }
         byte[] payload = message.payload();
         Form form = mode.form(message.contentType(), payload);

@@ -4,51 +4,117 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Converts queue settings to and from JSON. Limits are integers; durations are strings such as {@code "30s"}. */
 public final class SettingsJson {
     private SettingsJson() {}
 
-    public static StringBuilder write(StringBuilder json, QueueSettings settings) {
+    /**
+     * A partial update of a queue.
+     *
+     * @param fifo null if it is not stated
+     */
+    public record Update(
+            UnaryOperator<QueueSettings> settings,
+            @Nullable Boolean fifo,
+            Map<String, String> putLabels,
+            Set<String> removeLabels) {
+        /** Whether {@link QueueSettings} can express all of it. */
+        public boolean hasOnlySettings() {
+            return fifo == null && putLabels.isEmpty() && removeLabels.isEmpty();
+        }
+    }
+
+    /** Writes what was added after 0.2.0 only if it is set, because some generated clients fail on unknown fields. */
+    public static StringBuilder write(StringBuilder json, QueueDefinition queue) {
         char before = '{';
-        for (QueueSetting setting : QueueSetting.ALL) {
-            String text = setting.text(settings);
+        for (QueueSetting setting : QueueSetting.shown(queue.settings())) {
             json.append(before).append('"').append(setting.name()).append("\":");
-            json.append(isText(setting) ? "\"" + text + "\"" : text);
+            json.append(value(setting, queue.settings()));
             before = ',';
+        }
+        if (queue.fifo()) {
+            json.append(",\"fifo\":true");
+        }
+        if (!queue.labels().isEmpty()) {
+            json.append(",\"labels\":").append(Json.object(queue.labels()));
         }
         return json.append('}');
     }
 
-    /** Parses a partial update. Omitted settings keep their values, so an empty body changes nothing. */
-    public static UnaryOperator<QueueSettings> read(byte[] body) throws IOException {
-        Map<QueueSetting, Long> changes = new LinkedHashMap<>();
+    /** Returns the value of one setting as JSON. */
+    public static String value(QueueSetting setting, QueueSettings settings) {
+        return isText(setting) ? Json.quote(setting.text(settings)) : setting.text(settings);
+    }
+
+    /**
+     * Parses a partial update. Omitted settings and labels keep their values, so an empty body changes nothing. Null
+     * unsets an optional setting or a label.
+     */
+    public static Update read(byte[] body) throws IOException {
+        Map<QueueSetting, String> changes = new LinkedHashMap<>();
+        Map<String, String> putLabels = new LinkedHashMap<>();
+        Set<String> removeLabels = new HashSet<>();
+        Set<String> seen = new HashSet<>();
+        boolean[] fifo = {false};
         if (body.length > 0) {
             Json.object(body, (name, value) -> {
-                QueueSetting setting = QueueSetting.named(name);
-                if (changes.put(setting, value(setting, value)) != null) {
+                switch (name) {
+                    case "fifo" -> fifo[0] = Json.flag(name, value);
+                    case "labels" -> readLabels(value, putLabels, removeLabels);
+                    default -> {
+                        QueueSetting setting = QueueSetting.named(name);
+                        changes.put(setting, text(setting, value));
+                    }
+                }
+                if (!seen.add(name)) {
                     throw new IOException(name + " appears twice");
                 }
             });
         }
-        return QueueSetting.change(changes);
+        return new Update(
+                QueueSetting.change(changes), seen.contains("fifo") ? fifo[0] : null, putLabels, removeLabels);
     }
 
-    private static long value(QueueSetting setting, JsonParser value) throws IOException {
-        if (value.currentToken() == JsonToken.VALUE_STRING && !isText(setting)) {
+    private static void readLabels(JsonParser labels, Map<String, String> put, Set<String> remove) throws IOException {
+        if (labels.currentToken() != JsonToken.START_OBJECT) {
+            throw new IOException("labels is " + Json.kind(labels.currentToken()) + ", not an object");
+        }
+        while (labels.nextToken() == JsonToken.FIELD_NAME) {
+            String name = labels.currentName();
+            if (put.containsKey(name) || remove.contains(name)) {
+                throw new IOException("label " + Uri.abbreviate(name) + " appears twice");
+            } else if (labels.nextToken() == JsonToken.VALUE_NULL) {
+                remove.add(name);
+            } else {
+                put.put(name, Json.text("label " + Uri.abbreviate(name), labels));
+            }
+        }
+    }
+
+    private static String text(QueueSetting setting, JsonParser value) throws IOException {
+        if (setting.optional() && value.currentToken() == JsonToken.VALUE_NULL) {
+            return "";
+        } else if (value.currentToken() == JsonToken.VALUE_STRING && !isText(setting)) {
             throw new IllegalArgumentException(setting.name() + " is the text " + Uri.abbreviate(value.getText())
                     + ": it is " + setting.kind().syntax + ", without quotes");
         }
-        return setting.parse(value.getText());
+        String text = setting.kind() == QueueSetting.Kind.TEXT ? Json.text(setting.name(), value) : value.getText();
+        var unused = setting.apply(QueueSettings.DEFAULTS, text); // before the parser descends into an object or array
+        return text;
     }
 
     /** Whether the value is a JSON string; limits and flags are not. */
     private static boolean isText(QueueSetting setting) {
-        return setting.kind() == QueueSetting.Kind.TIME;
+        return setting.kind() == QueueSetting.Kind.TIME || setting.kind() == QueueSetting.Kind.TEXT;
     }
 }

@@ -1,6 +1,9 @@
 package io.raftqueue.internal.http.json;
 
+import io.raftqueue.internal.http.Uri;
+import java.time.Instant;
 import java.time.YearMonth;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -8,7 +11,7 @@ import java.util.regex.Pattern;
  * RFC 3339 timestamps, formatted like Go: with the original offset ({@code Z} for zero), and up to nine fractional
  * digits without trailing zeros. Nonexistent dates and times are rejected.
  */
-final class Timestamps {
+public final class Timestamps {
     private static final Pattern RFC_3339 = Pattern.compile("([0-9]{4})-([0-9]{2})-([0-9]{2})"
             + "T([0-9]{2}):([0-9]{2}):([0-9]{2})(?:\\.([0-9]+))?(?:Z|([+-])([0-9]{2}):([0-9]{2}))");
     private static final int MAX_FRACTION_DIGITS = 9;
@@ -40,6 +43,31 @@ final class Timestamps {
             }
         }
         return text.substring(0, m.end(6)) + fraction(m.group(7)) + zone;
+    }
+
+    /**
+     * Parses a timestamp that a person wrote. It may have lower case letters, a space before the time, and a space for
+     * the plus sign of its offset, which is what an unescaped plus sign in a URL means.
+     *
+     * @throws IllegalArgumentException if it is invalid; the message names it and gives the reason
+     */
+    public static Instant parse(String name, String text) {
+        String strict =
+                text.toUpperCase(Locale.ROOT).replaceFirst("^(.{10}) ", "$1T").replaceFirst(" (?=.{5}$)", "+");
+        Matcher m;
+        try {
+            m = RFC_3339.matcher(normalized(strict));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(name + " is " + Uri.abbreviate(text) + ": " + e.getMessage(), e);
+        }
+        if (!m.matches()) {
+            throw new IllegalStateException("a normalized timestamp is not RFC 3339: " + text);
+        }
+        // ZoneOffset ends at 18 hours, and RFC 3339 does not.
+        long offset =
+                m.group(8) == null ? 0 : (m.group(8).equals("-") ? -60L : 60L) * (60L * number(m, 9) + number(m, 10));
+        String local = m.group().substring(0, Math.max(m.end(6), m.end(7)));
+        return Instant.parse(local + "Z").minusSeconds(offset);
     }
 
     private static String fraction(@org.jspecify.annotations.Nullable String digits) {

@@ -8,9 +8,22 @@ import org.jspecify.annotations.Nullable;
  *
  * @param blocker null if no group is stuck
  * @param failures null unless most deliveries fail
+ * @param heldBackBy the limit that keeps ready messages waiting, such as {@code rateLimit=10/s}, or null
+ * @param unmovable why dead letters cannot be moved to the dead-letter queue, or null
  */
-record Diagnosis(@Nullable Blocker blocker, @Nullable Failures failures) {
-    static final Diagnosis HEALTHY = new Diagnosis(null, null);
+record Diagnosis(
+        @Nullable Blocker blocker,
+        @Nullable Failures failures,
+        @Nullable String heldBackBy,
+        @Nullable Unmovable unmovable) {
+    static final Diagnosis HEALTHY = new Diagnosis(null, null, null, null);
+
+    /** What is wrong with a dead-letter queue. */
+    enum Unmovable {
+        MISSING,
+        OTHER_KIND,
+        FULL
+    }
 
     /**
      * A message that holds up its group.

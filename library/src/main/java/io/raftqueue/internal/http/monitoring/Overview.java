@@ -105,12 +105,14 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
     /**
      * @param may the roles for this queue; omitted if they equal the roles for all queues
      */
-    private static String json(QueueStats queue, String may, String everywhere) {
+    private String json(QueueStats queue, String may, String everywhere) {
+        String heldBackBy = diagnostics.of(queue).heldBackBy();
         return "{\"name\":" + Json.quote(queue.name()) + ",\"ready\":" + queue.depth() + ",\"leased\":"
                 + queue.leased() + ",\"delayed\":" + queue.delayed() + ",\"dead\":" + queue.dead() + ",\"bytes\":"
                 + queue.bytes() + ",\"oldestAge\":\"" + queue.oldestAgeMillis() + "ms\",\"sent\":" + queue.sent()
                 + ",\"done\":" + (queue.acked() + queue.taken()) + ",\"full\":" + QueueHealth.isFull(queue)
                 + ",\"blocked\":" + queue.blocked() + ",\"failed\":" + queue.failed() + ",\"paused\":"
-                + queue.settings().paused() + (may.equals(everywhere) ? "" : ",\"may\":" + may) + "}";
+                + queue.settings().paused() + (heldBackBy == null ? "" : ",\"heldBackBy\":" + Json.quote(heldBackBy))
+                + (may.equals(everywhere) ? "" : ",\"may\":" + may) + "}";
     }
 }

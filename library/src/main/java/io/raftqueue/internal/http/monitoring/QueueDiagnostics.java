@@ -5,8 +5,11 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RawQueues;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -48,6 +51,7 @@ public final class QueueDiagnostics {
     private final RaftNode node;
     private final LongSupplier nanoTime;
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
+    private final DeliveryLimits limits;
     private final AtomicBoolean running = new AtomicBoolean();
 
     private record Counters(long nanos, long failed, long acked) {}
@@ -62,12 +66,14 @@ public final class QueueDiagnostics {
             long blockedBy,
             @Nullable Instant until,
             @Nullable String holder,
-            @Nullable Instant diedAt) {
+            @Nullable Instant diedAt,
+            boolean expired,
+            int bytes) {
         boolean hasFailed() {
             return error != null || deliveries > (state == MessageState.LEASED ? 1 : 0);
         }
 
-        static Sampled of(MessageStatus<?> status) {
+        static Sampled of(MessageStatus<EncodedMessage> status) {
             return new Sampled(
                     status.message().id(),
                     status.state(),
@@ -77,11 +83,13 @@ public final class QueueDiagnostics {
                     status.blockedBy(),
                     status.until(),
                     status.holder(),
-                    status.diedAt());
+                    status.diedAt(),
+                    status.reason() == MessageStatus.Reason.EXPIRED,
+                    status.message().payload().payload().length);
         }
     }
 
-    /** The history of one queue. Except for the diagnosis, only the running round uses it. */
+    /** The history of one queue. Except for the volatile fields, only the running round uses it. */
     private static final class Observed {
         final Deque<Counters> window = new ArrayDeque<>();
 
@@ -89,6 +97,7 @@ public final class QueueDiagnostics {
         Map<Long, Long> blockingSince = Map.of();
 
         long examinedNanos;
+        volatile int nextMoveBytes;
         volatile Diagnosis diagnosis = Diagnosis.HEALTHY;
 
         Observed(QueueStats queue, long now) {
@@ -110,12 +119,46 @@ public final class QueueDiagnostics {
     public QueueDiagnostics(RaftNode node, LongSupplier nanoTime) {
         this.node = node;
         this.nanoTime = nanoTime;
+        this.limits = new DeliveryLimits(node, nanoTime);
     }
 
     /** Returns the latest diagnosis. Never blocks. */
     Diagnosis of(QueueStats queue) {
         Observed known = observed.get(queue.name());
-        return known == null ? Diagnosis.HEALTHY : known.diagnosis;
+        Diagnosis sampled = known == null ? Diagnosis.HEALTHY : known.diagnosis;
+        return new Diagnosis(sampled.blocker(), sampled.failures(), limits.heldBackBy(queue), findUnmovable(queue));
+    }
+
+    private Diagnosis.@Nullable Unmovable findUnmovable(QueueStats queue) {
+        String name = queue.settings().deadLetterQueue();
+        RawQueues raw = name == null || queue.dead() == 0
+                ? null
+                : NodeInternals.of(node).rawQueues();
+        ReplicatedQueueStats source = raw == null ? null : raw.stats(queue.name());
+        if (name == null || raw == null || source == null) {
+            return null;
+        }
+        ReplicatedQueueStats target = raw.stats(name);
+        if (target == null) {
+            return Diagnosis.Unmovable.MISSING;
+        } else if (target.settings().isFifo() != source.settings().isFifo()) {
+            return Diagnosis.Unmovable.OTHER_KIND;
+        }
+        Observed known = observed.get(queue.name());
+        boolean tooLarge =
+                target.maxBytes() > 0 && known != null && target.bytes() + known.nextMoveBytes > target.maxBytes();
+        return target.isFull() || tooLarge ? Diagnosis.Unmovable.FULL : null;
+    }
+
+    /** Returns the size of the first dead letter that is to be moved, or 0. */
+    private int nextMoveBytes(QueueStats queue) {
+        return queue.dead() == 0 || queue.settings().deadLetterQueue() == null
+                ? 0
+                : sample(queue, Set.of(MessageState.DEAD), 0, SAMPLE_MESSAGES).stream()
+                        .filter(message -> !message.expired())
+                        .mapToInt(Sampled::bytes)
+                        .findFirst()
+                        .orElse(0);
     }
 
     /** Examines as many queues as fit into a short round, in turn. Call every {@link #INTERVAL_SECONDS}. */
@@ -133,7 +176,9 @@ public final class QueueDiagnostics {
     }
 
     private void examineRound(long now) {
-        Map<String, QueueStats> suspects = node.queues().stream()
+        List<QueueStats> queues = node.queues();
+        limits.observe(queues);
+        Map<String, QueueStats> suspects = queues.stream()
                 .filter(queue -> queue.blocked() > 0 || queue.failed() > 0)
                 .collect(Collectors.toMap(QueueStats::name, queue -> queue));
         observed.keySet().retainAll(suspects.keySet());
@@ -148,7 +193,9 @@ public final class QueueDiagnostics {
             Diagnosis.Blocker blocker = findBlocker(queue, known, now);
             // The retries of a single blocker are the same problem, not a second one.
             boolean explained = blocker != null && queue.leased() + queue.delayed() <= 1;
-            known.diagnosis = new Diagnosis(blocker, explained ? null : findFailures(queue, known.window.getFirst()));
+            known.diagnosis =
+                    new Diagnosis(blocker, explained ? null : findFailures(queue, known.window.getFirst()), null, null);
+            known.nextMoveBytes = nextMoveBytes(queue);
             if (nanoTime.getAsLong() - now > ROUND_NANOS) {
                 return;
             }

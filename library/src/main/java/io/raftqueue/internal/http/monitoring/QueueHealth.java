@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.monitoring;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RateLimit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,6 +10,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Describes the health issues of queues. All queues with the same problem share one issue. */
 final class QueueHealth {
@@ -79,7 +82,50 @@ final class QueueHealth {
                     paused.names() + paused.are() + " paused: " + paused.count("message") + " waiting",
                     "Resume when the workers can continue."));
         }
+        var heldBack = AffectedQueues.of(
+                queues.stream()
+                        .filter(queue -> queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
+                                && !isUnconsumed(queue, idleTime.apply(queue))
+                                && diagnosis.apply(queue).heldBackBy() != null)
+                        .toList(),
+                QueueStats::depth);
+        if (heldBack.any()) {
+            String limits = queues.stream()
+                    .filter(queue -> heldBack.first().contains(queue.name()))
+                    .flatMap(queue -> Stream.ofNullable(diagnosis.apply(queue).heldBackBy()))
+                    .distinct()
+                    .collect(Collectors.joining(", "));
+            found.add(heldBack.issue(
+                    "held-back",
+                    false,
+                    heldBack.names() + heldBack.are() + " held back by " + limits + ": " + heldBack.count("message")
+                            + " waiting",
+                    "If that is intended, do nothing. Otherwise raise the limit with \"queue set "
+                            + heldBack.first().get(0) + "\"."));
+        }
         return found;
+    }
+
+    private static HealthIssue unmovable(QueueStats queue, Diagnosis.Unmovable cause) {
+        String target = queue.settings().deadLetterQueue();
+        String reason = switch (cause) {
+            case MISSING -> "that queue does not exist";
+            case OTHER_KIND -> "only one of the two is an SQS FIFO queue";
+            case FULL -> "that queue is full";
+        };
+        String remedy = switch (cause) {
+            case MISSING -> "Create it";
+            case OTHER_KIND -> "Recreate it as the same kind";
+            case FULL -> "Consume its messages or raise its limits";
+        };
+        return new HealthIssue(
+                "dead-letters-not-moved",
+                false,
+                "Dead letters of " + queue.name() + " cannot be moved to " + target + ": " + reason,
+                remedy + ", or choose another (\"queue set " + queue.name() + " deadLetterQueue=NAME\"). They stay in "
+                        + queue.name() + " until then.",
+                List.of(queue.name()),
+                0);
     }
 
     private static String seeErrors(AffectedQueues queues) {
@@ -87,7 +133,7 @@ final class QueueHealth {
                 + "\" group them by error, and act on each group.";
     }
 
-    /** Each of these issues quotes an error, so it is about one queue. The longest queues come first. */
+    /** Each of these issues quotes an error or a target, so it is about one queue. The longest queues come first. */
     private static List<HealthIssue> diagnosed(List<QueueStats> queues, Function<QueueStats, Diagnosis> diagnoses) {
         var found = new ArrayList<HealthIssue>();
         for (QueueStats queue : queues.stream()
@@ -99,6 +145,9 @@ final class QueueHealth {
             }
             if (diagnosis.blocker() != null && queue.blocked() > 0) {
                 found.add(blocked(queue, diagnosis.blocker()));
+            }
+            if (diagnosis.unmovable() != null) {
+                found.add(unmovable(queue, diagnosis.unmovable()));
             }
         }
         if (found.size() <= MAX_DIAGNOSED) {
@@ -157,12 +206,15 @@ final class QueueHealth {
     }
 
     private static boolean isUnconsumed(QueueStats queue, Duration idleTime) {
+        // A low rate limit keeps waiting consumers idle between two deliveries.
+        RateLimit rate = queue.settings().rateLimit();
+        Duration expectedGap = rate == null ? Duration.ZERO : rate.period().dividedBy(rate.messages());
         return queue.depth() > queue.blocked()
                 && queue.leased() == 0
                 && !queue.leasesRefused()
                 && !queue.settings().paused()
                 && queue.oldestAgeMillis() > IDLE_THRESHOLD.toMillis()
-                && idleTime.compareTo(IDLE_THRESHOLD) > 0;
+                && idleTime.compareTo(IDLE_THRESHOLD.plus(expectedGap)) > 0;
     }
 
     /**

@@ -31,6 +31,7 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     private final boolean payloadsOnly;
     private final int size;
     private SendOptions options = SendOptions.none();
+    private boolean named;
 
     private BatchJson(byte[] json, int from, boolean payloadsOnly) {
         this.json = json;
@@ -62,8 +63,8 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
         var members = new JsonSplitter(json, 1);
         if (json[0] == '{' && members.next()) {
             int value = JsonSplitter.endOfString(json, members.begin) + 2;
-            boolean named = MessageJson.name(json, members.begin).equals(NAME);
-            if (named && json[value] == '[' && !members.next()) {
+            boolean expected = MessageJson.name(json, members.begin).equals(NAME);
+            if (expected && json[value] == '[' && !members.next()) {
                 return value + 1;
             }
         }
@@ -77,6 +78,16 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
     /** Returns the options of the most recently parsed message. */
     SendOptions options() {
         return options;
+    }
+
+    /** Whether the messages are bare payloads, which have no options. */
+    boolean hasOnlyPayloads() {
+        return payloadsOnly;
+    }
+
+    /** Whether a message that was parsed so far has a name. */
+    boolean hasNames() {
+        return named;
     }
 
     /** Returns how the body was interpreted. */
@@ -121,6 +132,7 @@ final class BatchJson extends AbstractCollection<EncodedMessage> {
         try {
             SendJson.Outgoing sending = SendJson.parseOutgoing(number, element, false);
             options = sending.options();
+            named |= options.name() != null;
             return sending.message();
         } catch (IOException e) {
             throw rejection(e);

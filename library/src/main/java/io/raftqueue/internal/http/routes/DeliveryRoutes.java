@@ -12,10 +12,9 @@ import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
-import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -37,6 +36,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -129,18 +129,9 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         if (Json.isEmptyBody(call.body())) {
             return settle(call, timeout, Settlement.ack());
         }
-        List<SendJson.Outgoing> outgoing = SendJson.sends(call.body());
-        outgoing.forEach(item -> call.principal().check(ClientRole.SEND, String.valueOf(item.queue())));
-        String receipt = call.uri().path().get(3);
+        Consumer<Sends> sends = SendJson.permitted(call, node, SendJson.sends(call.body()));
         return queues.queue(call, timeout)
-                .ackAsync(receipt, sends -> {
-                    for (SendJson.Outgoing item : outgoing) {
-                        sends.send(
-                                node.queue(Uri.queueName(String.valueOf(item.queue())), PayloadCodec.raw()),
-                                item.message(),
-                                item.options());
-                    }
-                })
+                .ackAsync(call.uri().path().get(3), sends)
                 .thenApply(ids -> Response.json(200, QueueRoutes.ids(ids)));
     }
 

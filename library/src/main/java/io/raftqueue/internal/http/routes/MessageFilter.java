@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 record MessageFilter(
         @Nullable String key,
         @Nullable String group,
+        @Nullable String name,
         @Nullable String header,
         @Nullable String text,
         @Nullable String error) {
@@ -38,6 +39,7 @@ record MessageFilter(
         return new MessageFilter(
                 uri.parameter("key"),
                 uri.parameter("group"),
+                uri.parameter("name"),
                 uri.parameter("header"),
                 text == null ? null : text.toLowerCase(Locale.ROOT),
                 error);
@@ -47,6 +49,7 @@ record MessageFilter(
         Message<EncodedMessage> message = status.message();
         return (key == null || key.equals(message.key()))
                 && (group == null || group.equals(message.group()))
+                && (name == null || name.equals(message.name()))
                 && (header == null || hasHeader(message.headers(), header))
                 && (error == null || hasError(status.error(), error))
                 && (text == null || hasText(status, text));
@@ -66,7 +69,7 @@ record MessageFilter(
     /** Looks everywhere, because whoever searches for an order number rarely knows where the sender put it. */
     private static boolean hasText(MessageStatus<EncodedMessage> status, String text) {
         Message<EncodedMessage> message = status.message();
-        for (String value : message.headers().values()) { // includes the group
+        for (String value : message.headers().values()) { // includes the group and the name
             if (contains(value, text)) {
                 return true;
             }

@@ -3,16 +3,13 @@ package io.raftqueue.internal.http.routes;
 import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 import static io.raftqueue.internal.access.ClientRole.RECEIVE;
-import static io.raftqueue.internal.access.ClientRole.SEND;
 
-import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
-import io.raftqueue.SendOptions;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
@@ -27,20 +24,24 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.NodeInternals;
-import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -51,7 +52,6 @@ import java.util.stream.Collectors;
  */
 record QueueRoutes(RaftNode node, Executor blocking) {
     static final Pattern CONTENT_TYPE = Pattern.compile("[\\x21-\\x7e][\\x20-\\x7e]{0,254}");
-    private static final int BATCH_BYTES = 16 << 20;
     private static final int MAX_MESSAGES = 100;
 
     void addTo(RestRoutes routes) {
@@ -59,13 +59,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         routes.read("/queues/{}", Permission.onQueueInPath(BROWSE), this::show);
         routes.on("PUT", "/queues/{}", Permission.onQueueInPath(ADMIN), this::configure);
         routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(ADMIN), this::delete);
-        routes.numbered("POST", "/queues/{}/messages", Permission.onQueueInPath(SEND), this::send);
-        routes.numbered(
-                "POST",
-                "/queues/{}/messages:batch",
-                Permission.onQueueInPath(SEND),
-                Math.max(BATCH_BYTES, routes.bodyLimit()),
-                this::sendAll);
+        new SendRoutes(node, this).addTo(routes);
         routes.on("POST", "/queues/{}/receive", Permission.onQueueInPath(RECEIVE), this::receive);
         routes.read("/queues/{}/messages", Permission.onQueueInPath(BROWSE), this::browse);
         routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(ADMIN), this::purge);
@@ -79,8 +73,21 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     RaftQueue<EncodedMessage> queue(Call call, Duration timeout) {
+        return queue(call, name(call), timeout);
+    }
+
+    RaftQueue<EncodedMessage> queue(Call call, String name, Duration timeout) {
         return NumberedRequest.of(
-                call, node, node.queue(name(call), PayloadCodec.raw()).withTimeout(timeout));
+                call, node, node.queue(name, PayloadCodec.raw()).withTimeout(timeout));
+    }
+
+    /** Returns the required {@code ?name=}. It is not in the path, because it may be any text, such as "..". */
+    static String messageName(Call call) {
+        String name = call.uri().parameter("name");
+        if (name == null) {
+            throw Problem.MALFORMED.reject("name is missing: specify the message, as in ?name=reminder-17");
+        }
+        return name;
     }
 
     static Problem.Rejection noSuchQueue(String queue) {
@@ -95,61 +102,6 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                     + ": it must be at most 255 printable ASCII characters");
         }
         return MessageJson.contentType(declaredType, call.body());
-    }
-
-    private CompletableFuture<Response> send(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "group", "delay", "ttl");
-        SendOptions options = SendJson.options(call);
-        String contentType = contentType(call);
-        ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
-        RaftQueue<EncodedMessage> queue = NodeInternals.of(node).withInlineCallbacks(queue(call, timeout));
-        CompletableFuture<Long> sent = queue.sendAsync(SendJson.message(call.body(), contentType), options);
-        return (options.key() == null ? sent : orOtherReadings(sent, call, queue, contentType, options))
-                .thenApply(id -> readAs.addTo(
-                        Response.json(201, "{\"id\":\"" + id + "\"}").with("Message-Id", Long.toString(id))));
-    }
-
-    /**
-     * If the key belongs to different content, tries the other readings of this request, because releases and clients
-     * differ in how they split headers, and release 97e8cd0 stored a wildcard content type as given. The key is known to
-     * be in use, so these sends only compare.
-     */
-    private static CompletableFuture<Long> orOtherReadings(
-            CompletableFuture<Long> sent,
-            Call call,
-            RaftQueue<EncodedMessage> queue,
-            String contentType,
-            SendOptions options) {
-        String declared = call.header("Content-Type");
-        boolean wildcard = declared != null && declared.contains("/*") && !declared.equals(contentType);
-        if (!wildcard && call.headers("Message-Header").stream().noneMatch(header -> header.contains(", "))) {
-            return sent;
-        }
-        byte[] body = call.body();
-        CompletableFuture<Long> result = sent;
-        for (String type : wildcard ? List.of(contentType, Objects.requireNonNull(declared)) : List.of(contentType)) {
-            for (SendOptions reading : SendJson.readings(call)) {
-                if (!type.equals(contentType) || !reading.equals(options)) {
-                    result = result.exceptionallyCompose(failure -> Causes.unwrap(failure) instanceof KeyReusedException
-                            ? queue.sendAsync(SendJson.message(body, type), reading)
-                            : CompletableFuture.failedFuture(failure));
-                }
-            }
-        }
-        return result;
-    }
-
-    private CompletableFuture<Response> sendAll(Call call) {
-        Duration timeout = TimeParameters.timeout(call);
-        Unsupported.rejectIdempotencyKey(call);
-        BatchJson batch = BatchJson.of(call.takeBody());
-        if (batch.isEmpty() && NumberedRequest.isNumbered(call)) {
-            throw Problem.MALFORMED.reject("an empty batch cannot be numbered: it would not reach the cluster");
-        }
-        ReadAsHeader readAs = batch.readAs();
-        return queue(call, timeout)
-                .sendAllAsync(batch, message -> batch.options())
-                .thenApply(ids -> readAs.addTo(Response.json(201, ids(ids))));
     }
 
     static StringBuilder ids(List<Long> ids) {
@@ -290,7 +242,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     private CompletableFuture<Response> list(Call call) {
         String queues = node.queues().stream()
                 .filter(queue -> call.principal().may(ClientRole.BROWSE, queue.name()))
-                .map(QueueRoutes::json)
+                .map(this::json)
                 .collect(Collectors.joining(","));
         return CompletableFuture.completedFuture(
                 Response.json(200, "{\"queues\":[" + queues + "]}").with("Cache-Control", "no-store"));
@@ -305,7 +257,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     /** Do not add fields: some generated clients of earlier releases fail on unknown ones. */
-    private static String json(QueueStats queue) {
+    private String json(QueueStats queue) {
         var json = new StringBuilder("{\"name\":").append(Json.quote(queue.name()));
         json.append(",\"depth\":").append(queue.depth());
         json.append(",\"leased\":").append(queue.leased());
@@ -322,25 +274,65 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         json.append(",\"expired\":").append(queue.expired());
         json.append(",\"purged\":").append(queue.purged());
         json.append(",\"refused\":").append(queue.refused());
-        return SettingsJson.write(json.append(",\"settings\":"), queue.settings())
+        return SettingsJson.write(json.append(",\"settings\":"), definition(queue))
                 .append('}')
                 .toString();
+    }
+
+    private QueueDefinition definition(QueueStats queue) {
+        RawQueues raw = NodeInternals.of(node).rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue.name());
+        return stats == null ? QueueDefinition.of(queue.settings()) : QueueDefinition.of(stats);
     }
 
     private CompletableFuture<Response> configure(Call call) {
         Duration timeout = TimeParameters.timeout(call);
         Unsupported.rejectConditions(call);
         String name = name(call);
-        UnaryOperator<QueueSettings> change;
+        SettingsJson.Update update;
         try {
-            change = SettingsJson.read(call.body());
+            update = SettingsJson.read(call.body());
         } catch (IOException e) {
             throw Problem.MALFORMED.reject(
                     "the body has no settings, such as {\"maxMessages\":1000,\"lease\":\"30s\"}: "
                             + Json.errorMessage(e));
         }
         boolean exists = node.queueStats(name) != null;
-        return node.configureQueue(name, change, timeout).thenApply(unused -> Response.empty(exists ? 204 : 201));
+        RawQueues raw = NodeInternals.of(node).rawQueues();
+        CompletableFuture<Void> done;
+        if (update.hasOnlySettings()) {
+            done = node.configureQueue(name, update.settings(), timeout);
+        } else if (raw == null) {
+            throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
+        } else {
+            done = raw.readBarrier().thenCompose(upToDate -> define(raw, name, update));
+        }
+        return done.thenApply(unused -> Response.empty(exists ? 204 : 201));
+    }
+
+    /** Applies settings together with the FIFO flag and labels, in one step. */
+    private static CompletableFuture<Void> define(RawQueues raw, String name, SettingsJson.Update update) {
+        ReplicatedQueueStats existing = raw.stats(name);
+        QueueDefinition before =
+                existing == null ? QueueDefinition.of(QueueSettings.DEFAULTS) : QueueDefinition.of(existing);
+        QueueSettings after = update.settings().apply(before.settings());
+        Map<Setting, Long> changed = SettingValues.changed(before.settings(), after);
+        if (update.fifo() != null && update.fifo() != before.fifo()) {
+            if (existing != null) {
+                throw Problem.MALFORMED.reject("nothing was changed: fifo of queue " + name + " is " + before.fifo()
+                        + ", and it is fixed when a queue is created");
+            }
+            changed.put(Setting.FIFO, 1L);
+        }
+        String target = Objects.equals(before.settings().deadLetterQueue(), after.deadLetterQueue())
+                ? null
+                : Objects.requireNonNullElse(after.deadLetterQueue(), "");
+        var change = new RawQueues.Change(changed, target, update.putLabels(), update.removeLabels());
+        return existing != null
+                ? raw.update(name, change)
+                : raw.create(name, change)
+                        .thenCompose(created ->
+                                created ? CompletableFuture.completedFuture(null) : define(raw, name, update));
     }
 
     private CompletableFuture<Response> delete(Call call) {

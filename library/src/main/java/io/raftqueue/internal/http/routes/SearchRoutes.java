@@ -25,8 +25,10 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.ToLongBiFunction;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The routes that find messages by id or content, group them by error, and act on a selection of dead letters. */
 record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
@@ -38,6 +40,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     void addTo(RestRoutes routes) {
         NodeInternals internals = NodeInternals.of(node);
         routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(BROWSE), this::get);
+        routes.read("/queues/{}/messages:find", Permission.onQueueInPath(BROWSE), this::find);
         routes.read("/queues/{}/messages:search", Permission.onQueueInPath(BROWSE), this::search);
         routes.read("/queues/{}/errors", Permission.onQueueInPath(BROWSE), this::errors);
         routes.on(
@@ -54,18 +57,32 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
 
     private CompletableFuture<Response> get(Call call) {
         Duration timeout = TimeParameters.timeout(call, PayloadMode.PARAMETER);
-        PayloadMode mode = PayloadMode.of(call.uri());
         long id = Uri.id("id", call.uri().path().get(3));
+        return show(call, timeout, queue -> queue.find(id), "message " + id);
+    }
+
+    private CompletableFuture<Response> find(Call call) {
+        Duration timeout = TimeParameters.timeout(call, "name", PayloadMode.PARAMETER);
+        String name = QueueRoutes.messageName(call);
+        return show(call, timeout, queue -> queue.find(name), "message named " + Uri.abbreviate(name));
+    }
+
+    private CompletableFuture<Response> show(
+            Call call,
+            Duration timeout,
+            Function<RaftQueue<EncodedMessage>, @Nullable MessageStatus<EncodedMessage>> lookup,
+            String wanted) {
+        PayloadMode mode = PayloadMode.of(call.uri());
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
-            List<MessageStatus<EncodedMessage>> found = queue.inspect(ALL, id, 1);
-            if (found.isEmpty() || found.get(0).message().id() != id) {
+            MessageStatus<EncodedMessage> found = lookup.apply(queue);
+            if (found == null) {
                 throw node.queueStats(queue.name()) == null
                         ? QueueRoutes.noSuchQueue(queue.name())
-                        : Problem.NOT_FOUND.reject("there is no message " + id + " in queue " + queue.name()
+                        : Problem.NOT_FOUND.reject("there is no " + wanted + " in queue " + queue.name()
                                 + ": it was consumed, was deleted, expired, or was never sent");
             }
             var out = new ResponseBuffer(call.responseMemory()::take);
-            write(out, found.get(0), mode);
+            write(out, found, mode);
             return finish(out, "\n");
         });
     }
@@ -85,6 +102,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 call,
                 "key",
                 "group",
+                "name",
                 "header",
                 "text",
                 "error",

@@ -1,12 +1,18 @@
 package io.raftqueue.internal.http.routes;
 
+import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.ReservedHeaders;
+import io.raftqueue.internal.http.json.Timestamps;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
@@ -23,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -42,14 +49,16 @@ public final class SendJson {
     /** The length of a quoted key of 128 characters, all escaped. */
     private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
+    /** The query parameters of a single send. */
+    static final List<String> PARAMETERS = List.of("group", "delay", "ttl", "priority", "name", "keepExisting", "at");
+
     /** A message with its queue, if the request named one, and its options. */
     public record Outgoing(EncodedMessage message, @Nullable String queue, SendOptions options) {}
 
     private SendJson() {}
 
     /**
-     * Parses {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code Message-Headers}, {@code ?group=}, {@code ?delay=} and
-     * {@code ?ttl=}.
+     * Parses {@code Idempotency-Key}, {@code Message-Header: name=value}, {@code Message-Headers} and the {@link #PARAMETERS}.
      */
     static SendOptions options(Call call) {
         String agent = call.header("User-Agent");
@@ -110,7 +119,18 @@ public final class SendJson {
             options =
                     options.timeToLive(call.uri().duration("ttl", Duration.ZERO, TimeLimits.MAX_DELAY, Duration.ZERO));
         }
-        return options;
+        String name = call.uri().parameter("name");
+        if (name != null) {
+            options = options.name(name);
+        }
+        if (call.uri().parameter("priority") != null) {
+            options = options.priority(call.uri().number("priority", 0, 9, 0));
+        }
+        String at = call.uri().parameter("at");
+        if (at != null) {
+            options = options.at(Timestamps.parse("at", at));
+        }
+        return call.uri().flag("keepExisting") ? options.keepExisting(true) : options;
     }
 
     private static SendOptions withJsonHeaders(SendOptions options, String json) {
@@ -164,6 +184,19 @@ public final class SendJson {
         } catch (IOException e) {
             throw rejection("sends", e);
         }
+    }
+
+    /** Checks that the client may send to every queue, and returns the callback that adds the messages. */
+    static Consumer<Sends> permitted(Call call, RaftNode node, List<Outgoing> outgoing) {
+        outgoing.forEach(item -> call.principal().check(ClientRole.SEND, String.valueOf(item.queue())));
+        return sends -> {
+            for (Outgoing item : outgoing) {
+                sends.send(
+                        node.queue(Uri.queueName(String.valueOf(item.queue())), PayloadCodec.raw()),
+                        item.message(),
+                        item.options());
+            }
+        };
     }
 
     /**
@@ -220,6 +253,13 @@ public final class SendJson {
             throw new IOException("it has no queue");
         }
         SendOptions options = SendOptions.none();
+        byte[] headersJson = members.remove("headers");
+        if (headersJson != null) {
+            Map<String, String> headers = headers(headersJson);
+            Map<String, String> reserved = ReservedHeaders.extractDescriptive(headers);
+            message = new EncodedMessage(0, message.payload(), message.contentType(), reserved, Instant.EPOCH, null);
+            options = new SendOptions(null, headers, null, null, null);
+        }
         for (Map.Entry<String, byte[]> member : members.entrySet()) {
             String name = member.getKey();
             options = switch (name) {
@@ -227,11 +267,26 @@ public final class SendJson {
                 case "group" -> options.group(requiredText(name, member.getValue()));
                 case "delay" -> options.delay(duration(name, member.getValue()));
                 case "ttl" -> options.timeToLive(duration(name, member.getValue()));
-                case "headers" -> headers(options, member.getValue());
+                case "priority" ->
+                    options.priority(
+                            Integer.parseInt(literal(name, member.getValue(), "[0-9]", "a whole number from 0 to 9")));
+                case "name" -> options.name(requiredText(name, member.getValue()));
+                case "keepExisting" ->
+                    options.keepExisting(literal(name, member.getValue(), "true|false", "true or false")
+                            .equals("true"));
+                case "at" -> options.at(Timestamps.parse(name, requiredText(name, member.getValue())));
                 default -> throw new IOException(Uri.abbreviate(name) + " is not a field of a message");
             };
         }
         return new Outgoing(message, queue, options);
+    }
+
+    private static String literal(String name, byte[] json, String pattern, String syntax) throws IOException {
+        String text = new String(json, StandardCharsets.UTF_8);
+        if (!text.matches(pattern)) {
+            throw new IOException(name + " is " + Uri.abbreviate(text) + ": it must be " + syntax + ", without quotes");
+        }
+        return text;
     }
 
     /**
@@ -278,12 +333,12 @@ public final class SendJson {
         }
     }
 
-    private static SendOptions headers(SendOptions options, byte[] json) throws IOException {
+    private static Map<String, String> headers(byte[] json) throws IOException {
         var headers = new LinkedHashMap<String, String>();
         for (Map.Entry<String, byte[]> header : members("headers", json).entrySet()) {
             headers.put(header.getKey(), requiredText(header.getKey(), header.getValue()));
         }
-        return new SendOptions(options.key(), headers, options.group(), options.delay(), options.timeToLive());
+        return headers;
     }
 
     private static Duration duration(String name, byte[] json) throws IOException {

@@ -157,6 +157,39 @@ public final class MessageCommands {
         }
     }
 
+    /** Deletes a waiting message by its name. */
+    @Command(
+            name = "cancel",
+            customSynopsis = "queue cancel QUEUE NAME [OPTIONS]",
+            description = "Delete the ready or delayed message with this name. A leased message is left alone.",
+            footer = {"", EXIT_CODES, "3 if no message with this name is waiting."})
+    public static final class Cancel extends SingleQueueCommand {
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name given to \"queue send --name\".")
+        private String name = "";
+
+        @Mixin
+        private final ServerOptions server = new ServerOptions();
+
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            String path = ClusterClient.queue(queue) + "/messages:cancel?name=" + ClusterClient.encoded(name);
+            JsonNode result = server.connect().skipUnresponsive().post(path).json();
+            String leased = result.has("leasedId")
+                    ? "; message " + result.path("leasedId").asText()
+                            + " has this name, but is leased and was left alone"
+                    : "";
+            if (!result.path("cancelled").asBoolean()) {
+                throw CommandFailure.notFound("no message named " + name + " is waiting in " + queue + leased);
+            }
+            Output out = server.output();
+            out.printResult(
+                    out.isJson()
+                            ? result.toString()
+                            : "message " + result.path("id").asText() + " is cancelled" + leased);
+            return 0;
+        }
+    }
+
     /** Lists the holders of leases. */
     @Command(
             name = "consumers",

@@ -2,7 +2,9 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.raftqueue.QueueSettings;
+import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -81,7 +83,9 @@ public final class QueueCommands {
     @Command(
             name = "set",
             customSynopsis = "queue set QUEUE [NAME=VALUE ...] [OPTIONS]",
-            description = "Change a queue's settings, such as maxDeliveries=5 or lease=5m, and show all settings.",
+            description =
+                    "Change a queue's settings, such as maxDeliveries=5, lease=5m or rateLimit=10/s, and show them. "
+                            + "rateLimit, maxLeased, deadLetterQueue and maxMessageBytes are shown only while they are set; an empty value unsets them.",
             footer = {"", EXIT_CODES, "3 if the queue does not exist."})
     public static final class SetSettings implements Callable<Integer> {
         @Parameters(
@@ -111,13 +115,8 @@ public final class QueueCommands {
                 try {
                     QueueSetting setting = QueueSetting.named(change.substring(0, equals));
                     String text = change.substring(equals + 1).strip();
-                    long value = setting.parse(text);
-                    var unused = setting.change().apply(QueueSettings.DEFAULTS, value); // validates the range
-                    switch (setting.kind()) {
-                        case COUNT -> json.put(setting.name(), value);
-                        case FLAG -> json.put(setting.name(), value == 1);
-                        case TIME -> json.put(setting.name(), text);
-                    }
+                    QueueSettings changed = setting.apply(QueueSettings.DEFAULTS, text);
+                    json.putRawValue(setting.name(), new RawValue(SettingsJson.value(setting, changed)));
                 } catch (IllegalArgumentException e) {
                     throw CommandFailure.usage(CommandFailure.oneLine(e));
                 }
@@ -133,9 +132,16 @@ public final class QueueCommands {
             Output out = server.output();
             out.json(settings);
             var rows = new ArrayList<List<String>>();
-            settings.properties()
-                    .forEach(entry ->
-                            rows.add(List.of(entry.getKey(), entry.getValue().asText())));
+            for (var setting : settings.properties()) {
+                if (setting.getValue().isValueNode()) {
+                    rows.add(List.of(setting.getKey(), setting.getValue().asText()));
+                }
+            }
+            for (var label : settings.path("labels").properties()) {
+                rows.add(List.of(
+                        "label " + Output.escapeControls(label.getKey()),
+                        Output.escapeControls(label.getValue().asText())));
+            }
             out.table(List.of("SETTING", "VALUE"), rows);
             return 0;
         }

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -39,13 +40,13 @@ final class BatchSender implements AutoCloseable {
     }
 
     /**
-     * Stores all messages or none, and returns their ids.
+     * Stores all messages or none, and returns what became of each.
      *
      * @param capacityTimeout how long to wait while the queue is too full for them
      * @throws CommandFailure if they were rejected or no node is available; it reports whether they may have been
      *     stored anyway
      */
-    List<Long> send(String queue, List<Outgoing> batch, Duration capacityTimeout) throws InterruptedException {
+    List<SendResult> send(String queue, List<Outgoing> batch, Duration capacityTimeout) throws InterruptedException {
         long deadline = System.nanoTime() + capacityTimeout.toNanos();
         for (long backoff = INITIAL_BACKOFF_MILLIS; ; backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS)) {
             try {
@@ -60,7 +61,7 @@ final class BatchSender implements AutoCloseable {
     }
 
     /** Releases before 0.3.0 stored JSON without its white space, and repeating one of their keyed sends must succeed. */
-    private List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException {
+    private List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException {
         try {
             return client().send(queue, batch);
         } catch (CommandFailure e) {

@@ -1,6 +1,7 @@
 package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.raftqueue.SendResult;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TextInput;
@@ -107,6 +108,7 @@ public final class ImportCommand implements Callable<Integer> {
     private long dead;
     private long rejected;
     private long expired;
+    private long unnamed;
     private long skippedSettings;
 
     private record Line(long number, boolean dead) {}
@@ -119,6 +121,9 @@ public final class ImportCommand implements Callable<Integer> {
         final List<Line> lines = new ArrayList<>();
         /** The keys of all keyed messages for this queue so far. */
         final Set<String> keys = new HashSet<>();
+
+        /** The names of all named messages for this queue so far. */
+        final Set<String> names = new HashSet<>();
 
         final MessageDigest digest;
         boolean keyed;
@@ -225,6 +230,11 @@ public final class ImportCommand implements Callable<Integer> {
         if (skippedSettings > 0) {
             warn("warning: the settings of " + skippedSettings + " queues were skipped: --settings applies them");
         }
+        if (unnamed > 0) {
+            warn(
+                    "warning: " + unnamed
+                            + " messages were imported without their names, because earlier lines for their queues have the same names");
+        }
         if (expired > 0) {
             warn("warning: the time to live of " + expired + " messages was over, so they expire at once: a queue with "
                     + "keepExpired=true keeps them as dead letters");
@@ -259,6 +269,11 @@ public final class ImportCommand implements Callable<Integer> {
         } catch (IOException e) {
             rejectLine(number, CommandFailure.oneLine(e));
             return;
+        }
+        String name = message.options().name();
+        if (name != null && !batch.names.add(name)) { // it would replace the earlier line
+            message = message.withoutName();
+            unnamed++;
         }
         if (batch.keyed != (line.key() != null)) {
             send(batch);
@@ -381,7 +396,12 @@ public final class ImportCommand implements Callable<Integer> {
             throws InterruptedException {
         boolean single = messages.size() == 1;
         try {
-            return batch.sender.send(batch.queue, messages, single ? QueueClient.RETRY_TIMEOUT : capacityTimeout);
+            return batch
+                    .sender
+                    .send(batch.queue, messages, single ? QueueClient.RETRY_TIMEOUT : capacityTimeout)
+                    .stream()
+                    .map(SendResult::id)
+                    .toList();
         } catch (CommandFailure e) {
             if (single || e.rejection() != Rejection.NO_CAPACITY) {
                 throw e;

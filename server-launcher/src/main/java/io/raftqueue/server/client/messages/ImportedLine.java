@@ -59,7 +59,7 @@ record ImportedLine(
 
     /** The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. */
     private static final List<String> COPIED_FIELDS =
-            List.of("payload", "payloadBase64", "contentType", "key", "group", "headers");
+            List.of("payload", "payloadBase64", "contentType", "key", "group", "priority", "name", "headers");
 
     /**
      * @throws IOException if the line is not valid JSON

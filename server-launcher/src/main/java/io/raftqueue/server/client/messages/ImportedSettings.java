@@ -14,15 +14,23 @@ import java.util.Map;
 
 /** Applies the queue settings of an export, each before or after the messages. */
 final class ImportedSettings {
+    private static final String DEAD_LETTER_QUEUE = "deadLetterQueue";
+
     /**
      * These would reject, delay or expire messages that the original queue had already accepted, or keep an
-     * interrupted import from being resumed.
+     * interrupted import from being resumed. A dead-letter queue must exist, and may come later in the input.
      */
-    private static final List<String> APPLIED_LAST =
-            List.of("maxMessages", "maxBytes", "delay", "timeToLive", "deduplicationWindow");
+    private static final List<String> APPLIED_LAST = List.of(
+            "maxMessages",
+            "maxBytes",
+            "delay",
+            "timeToLive",
+            "deduplicationWindow",
+            "maxMessageBytes",
+            DEAD_LETTER_QUEUE);
 
     private final ClusterClient cluster;
-    private final Map<String, JsonNode> byQueue = new LinkedHashMap<>();
+    private final Map<String, ObjectNode> byQueue = new LinkedHashMap<>();
 
     ImportedSettings(ClusterClient cluster) {
         this.cluster = cluster.retryingFor(QueueClient.RETRY_TIMEOUT);
@@ -35,7 +43,7 @@ final class ImportedSettings {
      */
     void begin(String queue, byte[] json) throws IOException, InterruptedException {
         try {
-            var unused = SettingsJson.read(json).apply(QueueSettings.DEFAULTS);
+            var unused = SettingsJson.read(json).settings().apply(QueueSettings.DEFAULTS);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
@@ -52,8 +60,19 @@ final class ImportedSettings {
 
     /** Applies all settings, and returns the number of their queues. */
     int finish() throws InterruptedException {
-        for (Map.Entry<String, JsonNode> entry : byQueue.entrySet()) {
-            put(entry.getKey(), entry.getValue());
+        for (Map.Entry<String, ObjectNode> entry : byQueue.entrySet()) {
+            put(entry.getKey(), entry.getValue().deepCopy().without(DEAD_LETTER_QUEUE));
+        }
+        // Separately, so that a missing target does not keep any other setting from being applied.
+        for (Map.Entry<String, ObjectNode> entry : byQueue.entrySet()) {
+            JsonNode target = entry.getValue().path(DEAD_LETTER_QUEUE);
+            if (target.isTextual() && !target.asText().isEmpty() && !byQueue.containsKey(target.asText())) {
+                // The export left it out. This creates it, and changes nothing if it exists.
+                put(target.asText(), entry.getValue().deepCopy().retain("fifo"));
+            }
+            if (!target.isMissingNode()) {
+                put(entry.getKey(), entry.getValue().deepCopy().retain(DEAD_LETTER_QUEUE));
+            }
         }
         return byQueue.size();
     }

@@ -5,6 +5,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
+import io.raftqueue.internal.http.json.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -14,17 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /** A leased message. */
 public record Leased(EncodedMessage message, String receipt, int deliveryCount) {
-    /** The header that carries the group: see {@link io.raftqueue.Message}. */
-    private static final String GROUP_HEADER = ":group";
-
     static Leased of(Delivery<EncodedMessage> delivery) {
         return new Leased(delivery.payload(), delivery.receipt(), delivery.deliveryCount());
     }
 
     static Leased of(ReceivedMessage json) {
         Map<String, String> headers = json.headers();
-        if (json.fields().has("group")) {
-            headers.put(GROUP_HEADER, json.text("group"));
+        for (String header : ReservedHeaders.OPTIONS) {
+            String field = header.substring(1);
+            if (json.fields().has(field)) {
+                headers.put(header, json.text(field));
+            }
         }
         var message = new EncodedMessage(
                 Long.parseLong(json.id()),
@@ -40,13 +41,21 @@ public record Leased(EncodedMessage message, String receipt, int deliveryCount) 
     }
 
     public @Nullable String group() {
-        return message.headers().get(GROUP_HEADER);
+        return message.headers().get(ReservedHeaders.GROUP);
     }
 
-    /** Returns the headers that the sender set. */
+    public @Nullable String name() {
+        return message.headers().get(ReservedHeaders.NAME);
+    }
+
+    public int priority() {
+        return ReservedHeaders.priority(message.headers().get(ReservedHeaders.PRIORITY));
+    }
+
+    /** Returns the headers, except for group, priority and name. */
     public Map<String, String> headers() {
         var headers = new LinkedHashMap<>(message.headers());
-        headers.remove(GROUP_HEADER);
+        headers.keySet().removeAll(ReservedHeaders.OPTIONS);
         return headers;
     }
 

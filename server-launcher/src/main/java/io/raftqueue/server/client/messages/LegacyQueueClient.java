@@ -2,6 +2,7 @@ package io.raftqueue.server.client.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.internal.http.Response;
@@ -15,7 +16,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -49,16 +52,25 @@ final class LegacyQueueClient implements QueueClient {
     }
 
     @Override
-    public List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException {
+    public List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException {
         ClusterClient.Request request = batchRequest(queue, batch);
         NodeClient.Response response = request.execute();
-        var ids = new ArrayList<Long>();
-        response.json().path("ids").forEach(id -> ids.add(id.asLong()));
-        if (ids.size() != batch.size()) {
+        var results = new ArrayList<SendResult>();
+        JsonNode json = response.json();
+        for (JsonNode id : json.path("ids")) {
+            JsonNode result = json.path("results").path(results.size()); // only for batches with names
+            results.add(new SendResult(
+                    id.asLong(),
+                    SendResult.Status.valueOf(
+                            result.path("status").asText("stored").toUpperCase(Locale.ROOT)),
+                    result.path("replacedId").asLong(),
+                    result.path("leasedId").asLong()));
+        }
+        if (results.size() != batch.size()) {
             CommandFailure failure = request.toFailure(response);
             throw failure.isOutcomeUnknown() ? failure : failure.rejected(rejection(response));
         }
-        return ids;
+        return results;
     }
 
     private static @Nullable Rejection rejection(NodeClient.Response response) {
@@ -105,8 +117,14 @@ final class LegacyQueueClient implements QueueClient {
         append(fields, "group", options.group());
         append(fields, "delay", millis(options.delay()));
         append(fields, "ttl", millis(options.timeToLive()));
+        append(fields, "name", options.name());
+        append(fields, "at", options.at() == null ? null : options.at().toString());
+        fields.append(options.priority() == 0 ? "" : ",\"priority\":" + options.priority());
+        fields.append(options.keepExisting() ? ",\"keepExisting\":true" : "");
+        var all = new LinkedHashMap<>(options.headers());
+        all.putAll(outgoing.message().headers());
         var headers = new StringJoiner(",", ",\"headers\":{", "}").setEmptyValue("");
-        options.headers().forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
+        all.forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
         return fields + headers.toString();
     }
 
@@ -178,7 +196,14 @@ final class LegacyQueueClient implements QueueClient {
     @Override
     public List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to)
             throws InterruptedException {
-        String sends = "{\"sends\":[{\"queue\":" + Json.quote(to) + "," + fields(Outgoing.copyOf(batch.get(0))) + "}]}";
+        String name = batch.get(0).name();
+        boolean keepsName = name != null
+                && retrying.get(ClusterClient.queue(to) + "/messages:find?name=" + ClusterClient.encoded(name))
+                                .execute()
+                                .status()
+                        == 404;
+        String sends = "{\"sends\":[{\"queue\":" + Json.quote(to) + ","
+                + fields(Outgoing.copyOf(batch.get(0), keepsName)) + "}]}";
         try {
             return List.of(CompletableFuture.completedFuture(settle(retrying, from, batch.get(0), "ack", sends)));
         } catch (CommandFailure e) {

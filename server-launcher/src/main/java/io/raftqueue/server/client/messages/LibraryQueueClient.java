@@ -14,6 +14,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.StorageFullException;
@@ -30,12 +31,15 @@ import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.CommandFailure.Rejection;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the commands on a {@link RaftQueueClient}, which does all failover, retrying and deduplication. */
@@ -50,9 +54,11 @@ final class LibraryQueueClient implements QueueClient {
     private static final Duration BEST_EFFORT_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftQueueClient client;
+    private final boolean reportsDuplicates;
     private final Map<String, RaftQueue<EncodedMessage>> handles = new ConcurrentHashMap<>();
 
-    LibraryQueueClient(RaftQueueClient client) {
+    LibraryQueueClient(RaftQueueClient client, boolean reportsDuplicates) {
+        this.reportsDuplicates = reportsDuplicates;
         this.client = client;
     }
 
@@ -92,7 +98,7 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
-    public List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException {
+    public List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException {
         return call(queue, handle -> {
             try {
                 return sendAll(handle, batch);
@@ -106,12 +112,16 @@ final class LibraryQueueClient implements QueueClient {
         });
     }
 
-    private static List<Long> sendAll(RaftQueue<EncodedMessage> handle, List<Outgoing> batch) {
+    private List<SendResult> sendAll(RaftQueue<EncodedMessage> handle, List<Outgoing> batch) {
         var options = new IdentityHashMap<EncodedMessage, SendOptions>();
         batch.forEach(item -> options.put(item.message(), item.options()));
-        return handle.sendAll(
-                batch.stream().map(Outgoing::message).toList(),
-                message -> Objects.requireNonNull(options.get(message)));
+        List<EncodedMessage> messages = batch.stream().map(Outgoing::message).toList();
+        Function<EncodedMessage, SendOptions> optionsFor = message -> Objects.requireNonNull(options.get(message));
+        return reportsDuplicates
+                ? handle.submitAll(messages, optionsFor)
+                : handle.sendAll(messages, optionsFor).stream()
+                        .map(id -> new SendResult(id, SendResult.Status.STORED, 0, 0))
+                        .toList();
     }
 
     @Override
@@ -184,9 +194,12 @@ final class LibraryQueueClient implements QueueClient {
     public List<CompletableFuture<Boolean>> move(String from, List<Leased> batch, String to)
             throws InterruptedException {
         var moves = new ArrayList<CompletableFuture<Boolean>>();
-        for (Leased leased : batch.subList(0, call(to, target -> safeToPipeline(target, batch)))) {
+        List<Leased> first = batch.subList(0, call(to, target -> safeToPipeline(target, batch)));
+        Set<String> freeNames = call(to, target -> freeNames(target, first));
+        for (Leased leased : first) {
+            boolean keepsName = freeNames.remove(leased.name());
             moves.add(Calls.start(() -> {
-                        Outgoing copy = Outgoing.copyOf(leased);
+                        Outgoing copy = Outgoing.copyOf(leased, keepsName);
                         return handle(from)
                                 .ackAsync(
                                         leased.receipt(),
@@ -200,6 +213,22 @@ final class LibraryQueueClient implements QueueClient {
                     }));
         }
         return moves;
+    }
+
+    /** Returns those names of the messages that are known not to be in use in the target. */
+    private static Set<String> freeNames(RaftQueue<EncodedMessage> target, List<Leased> batch) {
+        var free = new HashSet<String>();
+        try {
+            for (Leased leased : batch) {
+                String name = leased.name();
+                if (name != null && target.find(name) == null) {
+                    free.add(name);
+                }
+            }
+        } catch (NotAllowedException sendOnly) {
+            free.clear();
+        }
+        return free;
     }
 
     /**
@@ -264,11 +293,10 @@ final class LibraryQueueClient implements QueueClient {
                 .withWorkerLease(handle, lease)
                 .subscribe(
                         name == null ? options : options.name(name),
-                        delivery -> settle(handle, delivery, job.run(Leased.of(delivery))));
+                        delivery -> settle(delivery, job.run(Leased.of(delivery))));
     }
 
-    private static void settle(
-            RaftQueue<EncodedMessage> handle, Delivery<EncodedMessage> delivery, Settlement outcome) {
+    private static void settle(Delivery<EncodedMessage> delivery, Settlement outcome) {
         String error = outcome.error();
         Duration delay = outcome.time();
         try {
@@ -280,9 +308,7 @@ final class LibraryQueueClient implements QueueClient {
                     if (delay == null) {
                         delivery.nack(Objects.requireNonNull(error));
                     } else {
-                        // Only a settlement by receipt takes both a delay and an error, but the worker does not see it.
-                        var unused = handle.settleAsync(List.of(delivery.receipt()), outcome);
-                        delivery.nack(delay);
+                        delivery.nack(delay, Objects.requireNonNull(error));
                     }
                 }
             }

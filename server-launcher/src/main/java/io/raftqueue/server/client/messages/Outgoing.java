@@ -4,20 +4,50 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.ReservedHeaders;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 
 /** A message to send. */
 public record Outgoing(EncodedMessage message, SendOptions options) {
 
     static Outgoing of(byte[] body, String contentType, SendOptions options) {
-        return new Outgoing(new EncodedMessage(0, body, contentType, Map.of(), Instant.EPOCH, null), options);
+        return of(body, contentType, Map.of(), options);
     }
 
-    /** Returns a copy of a stored message, with its body, content type, group and headers. */
-    static Outgoing copyOf(Leased leased) {
-        var options = new SendOptions(null, leased.headers(), leased.group(), null, null);
-        return of(leased.message().payload(), leased.message().contentType(), options);
+    /**
+     * Returns a copy of a stored message, with its body, content type, group, priority and headers.
+     *
+     * @param withName whether it keeps its name. It then yields to a message that takes the name first, as if that had
+     *     replaced it
+     */
+    static Outgoing copyOf(Leased leased, boolean withName) {
+        Map<String, String> headers = leased.headers();
+        Map<String, String> reserved = ReservedHeaders.extractDescriptive(headers);
+        String name = withName ? leased.name() : null;
+        var options =
+                new SendOptions(null, headers, leased.group(), null, null, leased.priority(), name, name != null, null);
+        return of(leased.message().payload(), leased.message().contentType(), reserved, options);
+    }
+
+    private static Outgoing of(byte[] body, String contentType, Map<String, String> reserved, SendOptions options) {
+        return new Outgoing(new EncodedMessage(0, body, contentType, reserved, Instant.EPOCH, null), options);
+    }
+
+    Outgoing withoutName() {
+        return new Outgoing(
+                message,
+                new SendOptions(
+                        options.key(),
+                        options.headers(),
+                        options.group(),
+                        options.delay(),
+                        options.timeToLive(),
+                        options.priority(),
+                        null,
+                        false,
+                        options.at()));
     }
 
     Outgoing withKey(String key) {
@@ -29,14 +59,16 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
         byte[] compact = MessageJson.isJson(message.contentType()) ? Json.compact(message.payload()) : null;
         return compact == null || compact.length == message.payload().length
                 ? this
-                : of(compact, message.contentType(), options);
+                : of(compact, message.contentType(), message.headers(), options);
     }
 
     /** Returns the approximate size in a request. */
     long size() {
         long size = (long) message.payload().length + message.contentType().length();
-        for (Map.Entry<String, String> header : options.headers().entrySet()) {
-            size += header.getKey().length() + header.getValue().length();
+        for (Map<String, String> headers : List.of(options.headers(), message.headers())) {
+            for (Map.Entry<String, String> header : headers.entrySet()) {
+                size += header.getKey().length() + header.getValue().length();
+            }
         }
         return size;
     }

@@ -1,7 +1,6 @@
 package io.raftqueue.server.client.messages;
 
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -19,14 +18,15 @@ final class ProtocolProbe {
 
     private ProtocolProbe() {}
 
-    static boolean isSupported(ClusterClient cluster, String roles) throws InterruptedException {
+    /** Returns the format level that all members support, or 0 if the server does not speak the protocol. */
+    static int level(ClusterClient cluster, String roles) throws InterruptedException {
         ClusterClient.Request request = cluster.post("/client")
                 .header("Content-Type", MessageJson.OCTETS)
                 .body(REQUEST)
                 .readOnly();
         NodeClient.Response response = request.execute();
         if (response.status() == 404 || (response.status() == 403 && response.problem() == null)) {
-            return false; // a node of 0.1.0, or a proxy that forwards only some paths
+            return 0; // a node of 0.1.0, or a proxy that forwards only some paths
         }
         if (response.status() == 401) { // the node cannot know what the command needs, and suggests the role send
             throw CommandFailure.runtime(CommandFailure.oneLine(request.toFailure(response))
@@ -37,6 +37,6 @@ final class ProtocolProbe {
         if (response.status() != 200 || body.length() < 2 || body.charAt(0) != VERSION) {
             throw request.toFailure(response);
         }
-        return body.charAt(1) >= CommandCodec.LEVEL_6; // the format level is lower while any member runs 0.1.0
+        return body.charAt(1);
     }
 }

@@ -1,7 +1,9 @@
 package io.raftqueue.server.client.messages;
 
+import io.raftqueue.SendResult;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.time.Duration;
@@ -33,17 +35,18 @@ public interface QueueClient extends AutoCloseable {
      * @param roles the roles that the command needs, for the advice if its token is rejected
      */
     static QueueClient open(ClusterClient cluster, Duration timeout, String roles) throws InterruptedException {
-        return ProtocolProbe.isSupported(cluster, roles)
-                ? new LibraryQueueClient(cluster.openClient(timeout))
+        int level = ProtocolProbe.level(cluster, roles);
+        return level >= CommandCodec.LEVEL_6 // it is lower while any member runs 0.1.0
+                ? new LibraryQueueClient(cluster.openClient(timeout), level >= CommandCodec.LEVEL_7)
                 : new LegacyQueueClient(cluster, timeout);
     }
 
     /**
-     * Stores all messages or none, and returns their ids.
+     * Stores all messages or none. A duplicate is reported as stored if the nodes cannot tell the difference.
      *
      * @throws CommandFailure which has a {@link CommandFailure#rejection()} if other messages may still be accepted
      */
-    List<Long> send(String queue, List<Outgoing> batch) throws InterruptedException;
+    List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException;
 
     /** Sends a batch whose last message expires before its delay, and returns whether it has a reused key. */
     boolean probeKeys(String queue, List<Outgoing> batch) throws InterruptedException;

@@ -43,6 +43,12 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
     @Option(names = "--group", paramLabel = "GROUP", description = "The exact group.")
     private @Nullable String group;
 
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "The exact name. Unlike \"queue find\", this includes dead letters.")
+    private @Nullable String name;
+
     @Option(names = "--header", paramLabel = "NAME=VALUE", description = "A header with this value, or only NAME.")
     private @Nullable String header;
 
@@ -65,22 +71,23 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
         String criteria = parameter("text", text)
                 + parameter("key", key)
                 + parameter("group", group)
+                + parameter("name", name)
                 + parameter("header", header)
                 + parameter("error", error)
                 + parameter("state", state);
         if ((id == null) == criteria.isEmpty()) {
-            throw CommandFailure.usage("specify either --id, or what to search for: TEXT, --key, --group or --header");
+            throw CommandFailure.usage(
+                    "specify either --id, or what to search for: TEXT, --key, --group, --name or --header");
         }
-        return id != null ? show(id) : search(criteria);
+        return id != null ? show(server, ClusterClient.queue(queue) + "/messages/" + id) : search(criteria);
     }
 
     private static String parameter(String name, @Nullable String value) {
         return value == null ? "" : "&" + name + "=" + ClusterClient.encoded(value);
     }
 
-    private int show(long messageId) throws InterruptedException {
-        String json = Scan.successful(server.connect().get(ClusterClient.queue(queue) + "/messages/" + messageId))
-                .body();
+    private static int show(ServerOptions server, String path) throws InterruptedException {
+        String json = Scan.successful(server.connect().get(path)).body();
         ReceivedMessage message = ReceivedMessage.parse("[" + json + "]").get(0);
         Output out = server.output();
         if (out.isJson()) {
@@ -150,5 +157,24 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
                     message.displayText(false)));
         }
         out.lines(Output.table(rows));
+    }
+
+    /** Looks up a name in the queue's index, without a scan. */
+    @Command(
+            name = "find",
+            customSynopsis = "queue find QUEUE NAME [OPTIONS]",
+            description = "Show the ready or delayed message with this name, or else a leased one.",
+            footer = {"", "Exit codes: 0 if there is such a message; 3 if not; 1 on failure; 2 on a usage error."})
+    public static final class Find extends SingleQueueCommand {
+        @Parameters(index = "1", paramLabel = "NAME", description = "The name given to \"queue send --name\".")
+        private String name = "";
+
+        @Mixin
+        private final ServerOptions server = new ServerOptions();
+
+        @Override
+        public @Nullable Integer call() throws InterruptedException {
+            return show(server, ClusterClient.queue(queue) + "/messages:find?name=" + ClusterClient.encoded(name));
+        }
     }
 }

@@ -2,8 +2,11 @@ package io.raftqueue.server.client.messages;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.SendOptions;
+import io.raftqueue.SendResult;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.SendResultJson;
+import io.raftqueue.internal.http.json.Timestamps;
 import io.raftqueue.internal.http.routes.SendJson;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.internal.text.TimeLimits;
@@ -70,6 +73,28 @@ public final class SendCommand implements Callable<Integer> {
     private @Nullable String delay;
 
     @Option(
+            names = "--at",
+            paramLabel = "TIMESTAMP",
+            description = "Delay delivery until this time, such as 2030-01-31T09:00:00+01:00. A past time means now.")
+    private @Nullable String at;
+
+    @Option(
+            names = "--priority",
+            paramLabel = "N",
+            description = "0 (the default) to 9. Higher priorities are delivered first.")
+    private int priority;
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description =
+                    "Message name, for \"queue find\" and \"queue cancel\". The send replaces a waiting message of this name.")
+    private @Nullable String name;
+
+    @Option(names = "--keep-existing", description = "Store nothing if a message with the --name is waiting.")
+    private boolean keepExisting;
+
+    @Option(
             names = "--ttl",
             paramLabel = "TIME",
             description = "Time to live: drop the message if it is not received within this duration.")
@@ -103,6 +128,7 @@ public final class SendCommand implements Callable<Integer> {
     private final AtomicInteger signals = new AtomicInteger();
 
     private long sent;
+    private long duplicates;
 
     /** The size at which a batch is complete. It is lowered when a batch is too large, as for a proxy. */
     private long maxBatchBytes = BatchSender.MAX_BYTES;
@@ -121,12 +147,16 @@ public final class SendCommand implements Callable<Integer> {
         if (skip < 0) {
             throw CommandFailure.usage("--skip=" + skip + " is not a valid line count: use 0 or more");
         }
-        SendOptions options = options();
+        SendOptions options = withSchedule(options());
         message = "-".equals(message) ? null : message; // the conventional name for stdin
         if (encoding.isSet() && (whole || message != null)) {
             throw CommandFailure.usage("--encoding applies only to lines of stdin, and a single message is sent "
                     + "unchanged: declare its encoding, as in --content-type='text/plain; charset=" + encoding.charset()
                     + "'");
+        }
+        if (name != null && message == null && !whole) {
+            throw CommandFailure.usage(
+                    "--name applies to one message, and each line of stdin would replace the one before: pass the message as an argument, or use --whole");
         }
         ClusterClient.checkQueue(queue);
         try (var sender = new BatchSender(server.connect(), QueueClient.RETRY_TIMEOUT)) {
@@ -172,9 +202,10 @@ public final class SendCommand implements Callable<Integer> {
     }
 
     private void sendOne(BatchSender sender, byte[] body, SendOptions options) throws InterruptedException {
-        List<Long> ids;
+        SendResult result;
         try {
-            ids = sender.send(queue, List.of(outgoing(body, options, key)), QueueClient.RETRY_TIMEOUT);
+            result = sender.send(queue, List.of(outgoing(body, options, key)), QueueClient.RETRY_TIMEOUT)
+                    .get(0);
         } catch (CommandFailure e) {
             throw !e.isOutcomeUnknown()
                     ? e
@@ -184,8 +215,31 @@ public final class SendCommand implements Callable<Integer> {
                                     : "send it again with the same key"));
         }
         Output out = server.output();
-        out.printResult(
-                out.isJson() ? "{\"id\":\"" + ids.get(0) + "\"}" : ids.get(0).toString());
+        String json = name == null ? "{\"id\":\"" + result.id() + "\"}" : SendResultJson.of(result);
+        out.printResult(out.isJson() ? json : Long.toString(result.id()));
+        switch (result.status()) {
+            case STORED -> {}
+            case REPLACED -> warn("it replaced message " + result.replacedId());
+            case KEPT -> warn("nothing was stored: message " + result.id() + " has this name and is still waiting");
+            case DUPLICATE -> warn("nothing was stored: message " + result.id() + " was already sent with this key");
+        }
+        if (result.leasedId() != 0) {
+            warn("message " + result.leasedId() + " has the same name, but is leased and was left alone");
+        }
+    }
+
+    /** Adds priority, name and time. */
+    private SendOptions withSchedule(SendOptions options) {
+        if (keepExisting && name == null) {
+            throw CommandFailure.usage("--keep-existing needs --name: it keeps the waiting message of that name");
+        }
+        try {
+            SendOptions all = options.priority(priority).keepExisting(keepExisting);
+            all = name == null ? all : all.name(name);
+            return at == null ? all : all.at(Timestamps.parse("--at", at));
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(CommandFailure.oneLine(e));
+        }
     }
 
     private SendOptions options() {
@@ -286,6 +340,9 @@ public final class SendCommand implements Callable<Integer> {
         warnings.finish(lines.hasMixedLineEnds());
         Output out = server.output();
         out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+        if (duplicates > 0) {
+            warn(duplicates + " of them were not stored, because they were already sent with their keys");
+        }
     }
 
     /**
@@ -306,7 +363,12 @@ public final class SendCommand implements Callable<Integer> {
                 stop();
             }
             try {
-                var unused = sender.send(queue, batch, batch.size() == 1 ? QueueClient.RETRY_TIMEOUT : Duration.ZERO);
+                duplicates +=
+                        sender
+                                .send(queue, batch, batch.size() == 1 ? QueueClient.RETRY_TIMEOUT : Duration.ZERO)
+                                .stream()
+                                .filter(result -> !result.stored())
+                                .count();
             } catch (CommandFailure e) {
                 if (batch.size() > 1 && e.rejection() == Rejection.NO_CAPACITY) {
                     return false;
