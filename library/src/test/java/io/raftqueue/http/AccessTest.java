@@ -46,6 +46,9 @@ class AccessTest {
             "anybody GET     /page", // the web UI prompts for a token itself
             "anybody GET     /page/{}",
             "browse  GET     /overview",
+            "send    POST    /messages",
+            "send    POST    /queues/{}/messages:cancel",
+            "browse  GET     /queues/{}/messages:find",
             "browse  GET     /stats",
             "browse  GET     /metrics",
             "browse  GET     /members",

@@ -145,6 +145,41 @@ class WebUiTest {
     }
 
     @Test
+    void namesPrioritiesLimitsAndOriginsAreShown() throws IOException {
+        String address = HTTPS.get(0).address();
+        RawHttp.once(address, "PUT /queues/jobs-failed", "{\"labels\":{\"tag:team\":\"shop\"}}");
+        RawHttp.once(address, "PUT /queues/jobs", "{\"deadLetterQueue\":\"jobs-failed\",\"rateLimit\":\"1/h\"}");
+        long poison = queue("jobs").send("poison");
+        deadLetter(queue("jobs"), "no address");
+        queue("jobs").send("bulk");
+        queue("jobs").send("call back", SendOptions.none().name("reminder-17").priority(5));
+
+        Page page = open("#/queues/jobs");
+        assertThat(page.locator(".facts")).containsText("held back by rateLimit=1/h");
+        assertThat(page.locator("summary .tag")).hasText(new String[] {"priority 5", "reminder-17"});
+        page.navigate(url + "#/queues/jobs/search?name=reminder-17");
+        assertThat(page.locator("summary .line")).hasText("call back");
+
+        page.navigate(url + "#/queues/jobs/settings");
+        page.locator("[name=rateLimit]").fill("");
+        page.locator("[name=maxLeased]").fill("3");
+        button(page, "Save").click();
+        assertThat(page.locator("#toast")).containsText("Changed rateLimit, maxLeased.");
+        assertThat(RawHttp.once(address, "GET /queues/jobs", null).text())
+                .contains("\"maxLeased\":3")
+                .doesNotContain("rateLimit");
+
+        page.navigate(url + "#/queues/jobs-failed");
+        assertThat(page.locator("summary .error")).hasText("no address");
+        page.locator("summary").click();
+        assertThat(page.locator(".detail")).containsText("message " + poison + " of jobs, after 1 delivery");
+        page.navigate(url + "#/queues/jobs-failed/settings");
+        assertThat(page.locator(".settings dl")).containsText("Label tag:team");
+        List.of("jobs", "jobs-failed")
+                .forEach(name -> NODES.get(0).deleteQueue(name).join());
+    }
+
+    @Test
     void htmlInMessagesIsEscaped() {
         String evil = "<img src=x onerror=\"document.title='owned'\"><script>document.title='owned'</script>";
         queue("html").send(evil);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeListener;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import java.lang.management.ManagementFactory;
@@ -12,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -400,6 +402,39 @@ class NodeBeansTest {
             assertThat(console.waitFor()).isZero();
         } finally {
             connector.stop();
+        }
+    }
+
+    @Test
+    void namedMessagesAreFoundAndCancelled() throws Exception {
+        lone.queue().send("a", SendOptions.none().name("reminder").priority(4));
+        await().until(() -> names().contains(ORDERS));
+
+        assertThat(((CompositeData) invoke(ORDERS, "find", "reminder")).get("headers"))
+                .isEqualTo("{:name=reminder, :priority=4}");
+        assertThat(invoke(ORDERS, "cancel", "reminder")).isEqualTo("message 1 is cancelled, on all members");
+        for (String operation : List.of("find", "cancel")) {
+            assertThatThrownBy(() -> invoke(ORDERS, operation, "reminder"))
+                    .hasMessageContaining("message named reminder");
+        }
+    }
+
+    @Test
+    void optionalSettingsAreShownUntilReset() throws Exception {
+        lone.queue().send("a");
+        lone.node.configureQueue("failed", QueueSettings.DEFAULTS).join();
+        await().until(() -> names().contains(ORDERS));
+
+        for (var setting : Map.of(
+                        "rateLimit", "10/s", "maxLeased", "3", "deadLetterQueue", "failed", "maxMessageBytes", "99")
+                .entrySet()) {
+            Object[] key = {setting.getKey()};
+            invoke(ORDERS, "changeSetting", setting.getKey(), setting.getValue());
+            assertThat(((TabularData) attribute(ORDERS, "Settings")).get(key).get("value"))
+                    .isEqualTo(setting.getValue());
+            invoke(ORDERS, "resetSetting", setting.getKey());
+            assertThat(((TabularData) attribute(ORDERS, "Settings")).containsKey(key))
+                    .isFalse();
         }
     }
 }

@@ -63,6 +63,19 @@ class ExportImportTest extends ProxiedNodeFixture {
             old.configureQueue(name, original).join();
             old.configureQueue(name + "-empty", original).join();
         }
+        List<String> lines = export(directory);
+
+        assertThat(runWithStdin(lines, "import", "--to=" + name + "-copy").err())
+                .contains("--settings applies them");
+        assertThat(settings(name + "-copy")).isEqualTo(QueueSettings.DEFAULTS);
+        assertThat(runWithStdin(lines, "import", "--settings").err()).isEmpty();
+        assertThat(queue.browse(9)).extracting(Message::payload).containsExactly("a", "b");
+        assertThat(settings(name)).isEqualTo(original);
+        assertThat(settings(name + "-empty")).isEqualTo(original);
+    }
+
+    /** Runs {@code queue export --settings} in its own process, because it writes to the real stdout. */
+    static List<String> export(Path directory) throws IOException, InterruptedException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         String classPath = System.getProperty("java.class.path");
         Process export = new ProcessBuilder(
@@ -80,13 +93,6 @@ class ExportImportTest extends ProxiedNodeFixture {
                 .lines()
                 .toList();
         assertThat(export.waitFor()).isZero();
-
-        assertThat(runWithStdin(lines, "import", "--to=" + name + "-copy").err())
-                .contains("--settings applies them");
-        assertThat(settings(name + "-copy")).isEqualTo(QueueSettings.DEFAULTS);
-        assertThat(runWithStdin(lines, "import", "--settings").err()).isEmpty();
-        assertThat(queue.browse(9)).extracting(Message::payload).containsExactly("a", "b");
-        assertThat(settings(name)).isEqualTo(original);
-        assertThat(settings(name + "-empty")).isEqualTo(original);
+        return lines;
     }
 }

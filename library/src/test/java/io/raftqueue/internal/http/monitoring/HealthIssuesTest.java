@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
 import io.raftqueue.http.InMemoryNode;
 import java.time.Duration;
@@ -108,5 +109,18 @@ class HealthIssuesTest {
                 .toArray(QueueStats[]::new);
         assertThat(ofQueues(Duration.ZERO, many))
                 .containsExactly("500,500 dead letters in q1000, q999, q998 and 997 more");
+    }
+
+    @Test
+    void aRateLimitExplainsABacklogUntilItsConsumersAreOverdue() {
+        QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
+        var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null);
+
+        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(59), queue -> heldBack))
+                .extracting(HealthIssue::description)
+                .containsExactly("mails is held back by rateLimit=1/h: 7 messages waiting");
+        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(62), queue -> heldBack))
+                .extracting(HealthIssue::kind)
+                .containsExactly("nobody-takes");
     }
 }
