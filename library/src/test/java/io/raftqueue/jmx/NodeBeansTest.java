@@ -209,7 +209,7 @@ class NodeBeansTest {
                 .hasRootCauseMessage(
                         "there is no setting \"colour\": it must be one of maxMessages, maxBytes, maxDeliveries, lease,"
                                 + " retryDelay, maxRetryDelay, delay, timeToLive, keepExpired, deduplicationWindow,"
-                                + " paused");
+                                + " paused, rateLimit, maxLeased, deadLetterQueue, maxMessageBytes");
     }
 
     @Test

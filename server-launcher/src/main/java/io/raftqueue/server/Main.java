@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import java.util.ArrayList;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;
@@ -165,7 +166,7 @@ public final class Main {
             }
             if (!unmatched.getSuggestions().isEmpty()) {
                 return (argument.startsWith("-") ? "unknown flag " : "unexpected argument ") + argument
-                        + ": did you mean " + nearest(argument, unmatched.getSuggestions()) + "?";
+                        + ": did you mean " + nearest(argument, candidates(unmatched)) + "?";
             }
             return argument.startsWith("-")
                     ? "unknown flag " + argument + ": -h lists all flags"
@@ -187,6 +188,15 @@ public final class Main {
             return "flag " + option.names()[0] + "=" + failure.getValue() + " is " + reason;
         }
         return String.valueOf(failure.getMessage());
+    }
+
+    /** Picocli suggests by common pairs of letters, and its three best may miss the nearest command. */
+    private static List<String> candidates(UnmatchedArgumentException unmatched) {
+        var candidates = new ArrayList<>(unmatched.getSuggestions());
+        if (!unmatched.isUnknownOption()) {
+            candidates.addAll(unmatched.getCommandLine().getSubcommands().keySet());
+        }
+        return candidates;
     }
 
     /** Returns the suggestion with the smallest edit distance. */

@@ -124,11 +124,11 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     h('summary', {},
       h('span', {class: 'id'}, message.id),
       showState && h('span', {class: 'tag'}, message.state),
-      message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
-      message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
+      message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
+      message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
       note && h('span', {class: lastError(message) && message.state !== 'leased' ? 'error' : 'remark'}, note)));
     return h('div', {class: 'row'}, selectable && admin && checkbox(message), details);
   }
