@@ -1,10 +1,10 @@
 package io.raftqueue.server;
 
-import java.util.ArrayList;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;
 import java.security.Security;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -150,6 +150,26 @@ class JobCommandsTest extends ProxiedNodeFixture {
     }
 
     @Test
+    void aMoveKeepsTheOrderOfInterleavedGroups() {
+        List<String> payloads = List.of("a1", "a2", "b1", "c1", "b2", "a3", "d1", "d2");
+        queue.sendAll(payloads, payload -> SendOptions.none().group(payload.substring(0, 1)));
+
+        assertThat(run("move", name, name + "-2").err()).isEmpty();
+
+        assertThat(node.queue(name + "-2", PayloadCodec.string()).browse(99))
+                .extracting(Message::payload)
+                .isEqualTo(payloads);
+    }
+
+    @Test
+    void aMoveSaysThatARateLimitStoppedIt() {
+        run("set", name, "rateLimit=1/h");
+        queue.sendAll(List.of("a", "b"));
+
+        assertThat(run("move", name, name + "-2").err()).contains("more messages remain");
+    }
+
+    @Test
     void exportAndImportLoseNothing(@TempDir Path directory) throws IOException, InterruptedException {
         var reserved = Map.of(
                 ":types", "t", ":tenant", "n", ":dedup", "d", ":trace", "r", ":origin", "q 1 2 q", ":error", "e");

@@ -302,6 +302,7 @@ public final class QueueCommands {
         private final ServerOptions server = new ServerOptions();
 
         private long moved;
+        private int batchSize = BATCH_SIZE;
 
         /** The number of messages that may or may not have been moved. */
         private long unknown;
@@ -326,6 +327,11 @@ public final class QueueCommands {
                     progress.clear();
                 }
                 print(server.output(), "messages moved", "moved", moved);
+                if (moved < max && reader.signalExitCode() == 0 && client.isHeldBack(from)) {
+                    server.output()
+                            .note("more messages remain: the rateLimit or maxLeased of " + from
+                                    + " also applies to a move, so unset it with \"queue set\"");
+                }
                 return reader.signalExitCode() != 0
                         ? reader.signalExitCode()
                         : moved == 0 ? CommandFailure.NOT_FOUND : 0;
@@ -335,8 +341,13 @@ public final class QueueCommands {
         /** Returns false if there was nothing to move. */
         private boolean moveBatch(QueueClient client, BatchReader reader) throws InterruptedException {
             var remaining = new ArrayList<Leased>();
+            List<Leased> early = List.of();
             try {
-                remaining.addAll(reader.next((int) Math.min(BATCH_SIZE, max - moved), Duration.ZERO));
+                List<Leased> batch = reader.next((int) Math.min(batchSize, max - moved), Duration.ZERO);
+                int inOrder = countInOrder(batch);
+                remaining.addAll(batch.subList(0, inOrder));
+                early = batch.subList(inOrder, batch.size());
+                batchSize = early.isEmpty() ? Math.min(BATCH_SIZE, 2 * batchSize) : inOrder;
                 boolean any = !remaining.isEmpty();
                 while (!remaining.isEmpty() && reader.signalExitCode() == 0) {
                     await(client.move(from, List.copyOf(remaining), to), remaining);
@@ -350,8 +361,25 @@ public final class QueueCommands {
                 throw CommandFailure.runtime(
                         count + " messages were moved, the rest remain: " + CommandFailure.oneLine(e));
             } finally {
+                remaining.addAll(early);
                 reader.release(remaining);
             }
+        }
+
+        /**
+         * Returns how many messages can be moved without overtaking another. A lease skips those that wait for their
+         * group, so a gap in the ids after a grouped message may hide one.
+         */
+        private static int countInOrder(List<Leased> batch) {
+            boolean grouped = false;
+            for (int i = 1; i < batch.size(); i++) {
+                Leased previous = batch.get(i - 1);
+                grouped |= previous.group() != null;
+                if (grouped && batch.get(i).message().id() != previous.message().id() + 1) {
+                    return i;
+                }
+            }
+            return batch.size();
         }
 
         /** Waits for all moves, removes the completed ones from {@code remaining}, and throws the first failure. */

@@ -330,6 +330,14 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
+    public boolean isHeldBack(String queue) {
+        QueueStats stats = handle(queue).node().queueStats(queue);
+        return stats != null
+                && stats.depth() > stats.blocked()
+                && (stats.settings().rateLimit() != null || stats.settings().maxLeased() > 0);
+    }
+
+    @Override
     public void close() {
         client.close();
     }

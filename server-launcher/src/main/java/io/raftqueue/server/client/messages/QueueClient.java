@@ -91,6 +91,11 @@ public interface QueueClient extends AutoCloseable {
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
 
+    /** Whether the queue had ready messages and a limit on deliveries when a lease last found nothing. */
+    default boolean isHeldBack(String queue) {
+        return false;
+    }
+
     /** Extends leases that no worker manages, until the returned action is run. */
     default Runnable keepLeased(String queue, List<Leased> batch, Duration lease) {
         var extender = new Thread(
