@@ -134,6 +134,17 @@ class SourceMutantsTest {
                         "node/Payloads",
                         "return Objects.requireNonNull(codec.decode(message), \"the codec returned null\");",
                         "return codec.decode(message);")),
+        PRIORITY_WAITS_FOR_OLDER_MESSAGES(
+                "queue.StateScriptsTest#scripts",
+                change("queue/QueueData", "(ready.priority > 0 || ready.id <", "(ready.id <")),
+        RETURNED_MESSAGE_REGAINS_A_LOST_NAME(
+                "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.loseName();", "")),
+        STALE_MOVE_IS_APPLIED(
+                "queue.StateScriptsTest#scripts",
+                change("queue/MoveDeadLetters", "message.entry > readAtIndex", "message.entry < 0")),
+        RATE_LIMIT_WAKES_NO_CONSUMER(
+                "replica.JobSimulationTest#aLimitedQueueReachesItsRate",
+                change("queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),
 
         LAGGING_FOLLOWER_IS_READY(
                 "replica.ReadinessTest#notReadyUntilCaughtUp",

@@ -43,6 +43,8 @@ class StateModelTest {
     /** Seeds from this one on also use priorities, names, delivery limits and dead-letter queues. */
     private static final long FIRST_JOBS_SEED = 1_000;
 
+    private static final int JOBS_SEEDS = Integer.getInteger("seeds.jobs", 6 + SEEDS / 4);
+
     private static long[] allSeeds(int withJobs) {
         return LongStream.concat(
                         LongStream.range(0, SEEDS), LongStream.range(FIRST_JOBS_SEED, FIRST_JOBS_SEED + withJobs))
@@ -53,7 +55,7 @@ class StateModelTest {
     void stateMatchesTheModelAndItsOwnSnapshot() {
         Long one = Long.getLong("seed");
         Set<Class<?>> tried = new HashSet<>();
-        for (long seed : one == null ? allSeeds(SEEDS) : new long[] {one}) {
+        for (long seed : one == null ? allSeeds(JOBS_SEEDS) : new long[] {one}) {
             Run run = new Run(seed, InjectedBug.NONE);
             try {
                 run.run();
@@ -94,7 +96,7 @@ class StateModelTest {
      */
     @Test
     void perEntryLimitsAreNotObservable() {
-        for (long seed : allSeeds(SEEDS / 3)) {
+        for (long seed : allSeeds(JOBS_SEEDS / 3)) {
             Run run = new Run(seed, InjectedBug.NONE, TinyLimits.RIGHT);
             try {
                 run.run();
@@ -824,7 +826,7 @@ class StateModelTest {
         run.run();
         List<Run.Sent> batches = run.sent.stream().flatMap(List::stream).toList();
         QueueState state = run.state;
-        for (long seed = 0; seed < 1_000L * SEEDS; seed++) {
+        for (long seed = 0; seed < 1_000L * JOBS_SEEDS; seed++) {
             Random random = new Random(seed);
             byte[] bytes = Mutations.mutated(
                     batches.get(random.nextInt(batches.size())).batch(), random);

@@ -70,7 +70,11 @@ final class IdleClusterCheck {
             require(m.name, f.disk(), DISK, "bytes on disk");
             require(m.name, f.files(), FILES, "files");
             require(m.name, f.open(), OPEN_FILES, "open files");
-            require(m.name, f.state(), STATE, "bytes of state");
+            require(
+                    m.name,
+                    f.state(),
+                    STATE + (nodes.workers == null ? 0 : nodes.workers.recordBytes()),
+                    "bytes of state");
             require(m.name, f.index(), INDEX, "bytes of memory for its log's index");
             require(m.name, f.calls(), 0, "open calls and unread takes");
         }

@@ -58,8 +58,8 @@ final class NodeQueues {
         clients.returnRatio = 0;
         boolean empty = nodes.workers == null || nodes.workers.drain(leader, activeMembers);
         for (ReplicatedQueueStats queue : leader.core.stateWatcher.all()) {
-            boolean others =
-                    NodeClients.QUEUES.contains(queue.name()) || queue.name().equals(NodeWorkers.QUEUE);
+            boolean others = NodeClients.QUEUES.contains(queue.name())
+                    || (nodes.workers != null && nodes.workers.owns(queue.name()));
             if (queue.depth() > 0 && !others) {
                 empty = false;
                 clients.take(activeMembers.get(random.nextInt(activeMembers.size())), queue.name(), 100);

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * extend leases, or die holding them. This class checks what workers observe, and {@link CommittedDeliveries} checks
  * the log.
  */
-final class NodeWorkers {
+final class NodeWorkers implements SimulatedWorkers {
     static final String QUEUE = "jobs";
     private static final long TIMEOUT_NANOS = 120_000 * SimulatedNodes.MILLI;
     private static final int MAX_DELIVERIES = 4;
@@ -101,8 +101,13 @@ final class NodeWorkers {
         return ByteBuffer.wrap(body.payload()).getLong();
     }
 
-    /** Performs a random worker action on the member. */
-    void call(SimulatedMember at) {
+    @Override
+    public boolean owns(String queue) {
+        return queue.equals(QUEUE);
+    }
+
+    @Override
+    public void call(SimulatedMember at) {
         int roll = nodes.random.nextInt(100);
         if (!configured) {
             configured = true;
@@ -203,8 +208,8 @@ final class NodeWorkers {
         at.submit(command, result, TIMEOUT_NANOS);
     }
 
-    /** Processes the calls that have completed. */
-    void processResults() {
+    @Override
+    public void processResults() {
         for (int i = 0; i < calls.size(); ) {
             Call c = calls.get(i);
             if (!c.result().isDone()) {
@@ -293,19 +298,21 @@ final class NodeWorkers {
         }
     }
 
-    /** Abandons the calls on a failed member. */
-    void abandonCalls(SimulatedMember gone) {
+    @Override
+    public void abandonCalls(SimulatedMember gone) {
         processResults();
         calls.removeIf(c -> c.at() == gone);
     }
 
-    boolean answered(List<SimulatedMember> activeMembers) {
+    @Override
+    public boolean answered(List<SimulatedMember> activeMembers) {
         calls.removeIf(c -> !activeMembers.contains(c.at()));
         return calls.isEmpty();
     }
 
     /** Returns whether the queue is empty. If not, leases and acks messages and requeues dead letters. */
-    boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
+    @Override
+    public boolean drain(SimulatedMember leader, List<SimulatedMember> activeMembers) {
         ReplicatedQueueStats stats = leader.core.state().stats(QUEUE);
         if (stats == null) {
             return true;
@@ -352,7 +359,8 @@ final class NodeWorkers {
         }
     }
 
-    void verify() {
+    @Override
+    public void verify() {
         tally.acked += model.acked;
         tally.redeliveries += model.redelivered;
         tally.expired += redeliveries.size();

@@ -51,7 +51,7 @@ final class SimulatedNodes {
 
     /** The workers that lease messages, or null if there are none. */
     @Nullable
-    NodeWorkers workers;
+    SimulatedWorkers workers;
 
     final List<String> violations = new ArrayList<>();
     final List<String> trace = new ArrayList<>();
