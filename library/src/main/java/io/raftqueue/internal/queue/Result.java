@@ -124,6 +124,8 @@ public sealed interface Result {
     }
 
     /**
+     * The result of cancelling a name.
+     *
      * @param id the waiting message that was removed, or 0
      * @param leasedId the newest leased message with the name, or 0
      */

@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -105,7 +106,7 @@ final class TrackedMessages {
         return TrackedMessage.older(TrackedMessage.older(first(ready), first(blockedHeads)), prioritized.oldest());
     }
 
-    private static @Nullable TrackedMessage first(TreeMap<Long, TrackedMessage> index) {
+    private static @Nullable TrackedMessage first(NavigableMap<Long, TrackedMessage> index) {
         return index.isEmpty() ? null : index.firstEntry().getValue();
     }
 
