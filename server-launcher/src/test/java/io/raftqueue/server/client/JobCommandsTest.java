@@ -114,9 +114,8 @@ class JobCommandsTest extends ProxiedNodeFixture {
                 .contains("\"rateLimit\":\"10/s\",\"maxLeased\":3,\"deadLetterQueue\":\"" + name
                         + "-dead\",\"maxMessageBytes\":9");
         assertThat(run("set", name, "rateLimit=fast").code()).isEqualTo(2);
-        assertThat(run("set", name, "rateLimit=", "maxLeased=", "deadLetterQueue=", "maxMessageBytes=0")
-                        .out())
-                .isEqualTo(defaults);
+        CommandRun unset = run("set", name, "rateLimit=", "maxLeased=", "deadLetterQueue=", "maxMessageBytes=0");
+        assertThat(unset.out()).as(unset.err()).isEqualTo(defaults);
     }
 
     private static EncodedMessage message(String payload, Map<String, String> headers) {
