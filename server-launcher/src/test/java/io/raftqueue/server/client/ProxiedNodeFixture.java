@@ -189,7 +189,8 @@ public abstract class ProxiedNodeFixture {
     }
 
     static String forward(String request) throws IOException {
-        return exchange(request, false);
+        // Undertow does not announce the close in a 204, and the client would race to reuse the connection.
+        return exchange(request, false).replaceFirst("^HTTP/1\\.1 204 .*\r\n", "$0Connection: close\r\n");
     }
 
     /** Forwards the request, then closes the connection without a response. */
