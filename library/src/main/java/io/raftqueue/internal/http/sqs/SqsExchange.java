@@ -42,11 +42,15 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     /** False while an unsigned form may still turn out not to be SQS. Until then, it gets the REST API's errors. */
     private boolean recognized;
 
+    /** For a form, this is known only once the body has been read. */
+    private boolean receiving;
+
     private SqsExchange(Protocol.Context server, RawQueues queues, @Nullable String target, boolean recognized) {
         this.server = server;
         this.queues = queues;
         this.target = target;
         this.recognized = recognized;
+        this.receiving = Action.RECEIVE_MESSAGE.wireName.equals(target);
         this.wire = target == null ? XmlWriter.INSTANCE : JsonWriter.INSTANCE;
         this.signature = recognized ? new SignatureV4(Instant.now()) : null;
     }
@@ -81,6 +85,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
                 throw SqsError.MISSING_PARAMETER.exception("the request must contain the parameter Action");
             }
             Action action = Action.named(name);
+            receiving = action == Action.RECEIVE_MESSAGE;
             Struct parameters = target != null ? JsonReader.read(call.body()) : QueryReader.read(call.body(), action);
             if (!queues.isSupported()) {
                 throw SqsError.SERVICE_UNAVAILABLE.exception(
@@ -155,6 +160,8 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     public Response format(Problem.Details details, Response bare) {
         if (!recognized) {
             return ProblemJson.FORMAT.format(details, bare);
+        } else if (receiving && details.problem() == Problem.OVERLOADED) {
+            return error(SqsError.RECEIVE_THROTTLED, details.detail(), bare.headers());
         }
         SqsError error = details.problem() == Problem.NOT_ALLOWED && signature != null
                 ? signature.error()
