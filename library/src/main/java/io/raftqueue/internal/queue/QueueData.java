@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -523,7 +524,7 @@ final class QueueData {
         }
         if (found.size() < page.limit()) {
             found.addAll(messages(
-                    Set.of(StoredState.READY),
+                    EnumSet.of(StoredState.READY),
                     fromId,
                     page.limit() - found.size(),
                     message -> message.state == StoredState.READY && message.priority == 0));

@@ -4,6 +4,7 @@ import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.UUID;
@@ -94,7 +95,7 @@ public final class QueueStatsCodec {
 
     /** Without its tokens, a rate limit would seem to be exhausted. See {@link #blockedForVersion1}. */
     private static ReplicatedQueueStats.Settings settingsOfVersion1(WireReader in) {
-        return settings(in).with(Map.of(Setting.RATE_MESSAGES, 0L));
+        return settings(in).with(Collections.singletonMap(Setting.RATE_MESSAGES, 0L));
     }
 
     private static ReplicatedQueueStats.Settings settings(WireReader in) {

@@ -429,7 +429,7 @@ final class RequestSender {
         }
     }
 
-    /** Also called for a fence that is impossible, because waiting for it would block the lane for good. */
+    /** Also called for a fence that is impossible, because waiting for it would block the lane forever. */
     private void onFenceEnded(Lane lane, LaneRequest request, LaneSession.@Nullable State session) {
         lock.lock();
         try {

@@ -313,7 +313,7 @@ final class LibraryQueueClient implements QueueClient {
                 }
             }
         } catch (RaftQueueException e) {
-            // The worker retries this settlement, and logs it if it fails for good.
+            // The worker retries this settlement, and logs it if it fails permanently.
         }
     }
 
