@@ -74,9 +74,9 @@ public record AccessLine(String name, String hash, Set<ClientRole> roles, List<S
             throw new IllegalArgumentException("sha256: is followed by " + (word.length() - HASH.length())
                     + " characters: it takes the 64 hex digits that \"queue token\" writes");
         } else if (word.startsWith("rq_")) {
-            // The token itself must not end up in logs.
-            throw new IllegalArgumentException("there is a token, and this file keeps only hashes: write " + HASH
-                    + Token.hash(word) + " in its place");
+            // Neither the token nor its hash, which unmasks its access key, may end up in logs.
+            throw new IllegalArgumentException("there is a token, and this file keeps only hashes: in its place, write "
+                    + HASH + " and the digits that \"printf %s TOKEN | sha256sum\" prints");
         }
         throw new IllegalArgumentException(
                 "the second word is not a hash: write NAME sha256:HEX ROLES, or let \"queue token NAME ROLES\" "

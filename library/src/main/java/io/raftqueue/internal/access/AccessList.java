@@ -24,6 +24,9 @@ public final class AccessList implements RefusedMembers {
     private static final Pattern WHITESPACE = Pattern.compile("[\\s\\u00a0\\ufeff]+");
     private static final Pattern WHITESPACE_AROUND_COMMAS = Pattern.compile("[\\s\\u00a0]*,[\\s\\u00a0]*");
 
+    /** A hash, or as much of one as an error quotes. */
+    private static final Pattern QUOTED_HASH = Pattern.compile("[0-9a-fA-F]{40,}");
+
     /** Keyed by a prefix of the hash, so that the rest can be compared in constant time. */
     private final Map<String, List<Client>> clients = new HashMap<>();
 
@@ -68,7 +71,7 @@ public final class AccessList implements RefusedMembers {
                     canonical.add(line.toString());
                 }
             } catch (IllegalArgumentException e) {
-                throw new IllegalArgumentException("line " + number + ": " + e.getMessage(), e);
+                throw invalidLine(number, e);
             }
         }
         var inexact = new HashSet<>(refused);
@@ -85,6 +88,13 @@ public final class AccessList implements RefusedMembers {
         size = byHash.size();
         byte[] all = String.join("\n", canonical).getBytes(StandardCharsets.UTF_8);
         digest = HexFormat.of().formatHex(Token.sha256(all)).substring(0, DIGEST_DIGITS);
+    }
+
+    /** The error is logged and may quote a misplaced token or hash. So these are redacted, and the cause is omitted. */
+    private static IllegalArgumentException invalidLine(int number, IllegalArgumentException e) {
+        String reason = Token.redact(String.valueOf(e.getMessage()));
+        return new IllegalArgumentException(
+                "line " + number + ": " + QUOTED_HASH.matcher(reason).replaceAll("..."));
     }
 
     private static void add(AccessLine line, Map<String, List<AccessLine>> byHash, Map<String, Long> rates) {

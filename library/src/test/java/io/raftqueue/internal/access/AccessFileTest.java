@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessFileTest {
     private static final String HASH = "sha256:" + Token.hash("rq_shop");
@@ -117,7 +118,7 @@ class AccessFileTest {
                 "sh/op HASH send | name \"sh/op\" is not usable",
                 "shop send | the second word is not a hash",
                 "shop sha256:12 send | sha256: is followed by 2 characters",
-                "shop rq_shop send | write HASH in its place",
+                "shop rq_shop send | printf %s TOKEN",
                 "shop HASH | add send, receive, browse or admin",
                 "shop HASH recieve | role \"recieve\" is unknown: the roles are send, receive, browse, admin",
                 "shop HASH send, | role \"\" is unknown",
@@ -134,6 +135,28 @@ class AccessFileTest {
                 .withMessageStartingWith("line 2: ")
                 .withMessageContaining(expected.replace("HASH", HASH))
                 .withMessageNotContaining("rq_shop");
+    }
+
+    /** Errors are logged, and a hash, or most of one, unmasks the token in an access key. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "shop TOKEN send",
+                "HASH send",
+                "shop=TOKEN send",
+                "shop HASH HASH",
+                "shop HASH send HASH",
+                "shop HASH send mails HASH",
+                "shop HASH send mails TOKEN"
+            })
+    void errorsQuoteNeitherHashesNorTokens(String line) {
+        String token = Token.create();
+        String hash = Token.hash(token);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> list(line.replace("HASH", "sha256:" + hash).replace("TOKEN", token)))
+                .withMessageNotContaining(hash.substring(0, 16))
+                .withMessageNotContaining(token.substring(0, 16))
+                .withNoCause();
     }
 
     @ParameterizedTest
