@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -168,6 +169,17 @@ public final class AccessControl {
             }
         } catch (Problem.Rejection rejection) {
             throw audited(rejection, call);
+        }
+    }
+
+    /**
+     * Counts a request that is served only because tokens are not enforced yet. For handlers that check the roles
+     * themselves; {@link #authorize} has already counted requests without a token.
+     */
+    public void countIfInsufficient(AuthContext call, Predicate<Client> sufficient) {
+        Client client = call.principal().client();
+        if (client != null && prefers() && !sufficient.test(client)) {
+            tokenless.increment();
         }
     }
 

@@ -4,11 +4,14 @@ import static io.raftqueue.internal.http.sqs.SqsCluster.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Tls;
+import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.AccessKey;
 import io.raftqueue.internal.access.Token;
 import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -232,6 +235,34 @@ class SqsAccessTest {
             Files.writeString(file, "leaver refused\n", StandardOpenOption.APPEND);
 
             assertThat(client.read().text()).contains("#InvalidClientTokenId");
+        }
+    }
+
+    /** Operators enforce tokens once this counter stops increasing. */
+    @Test
+    void preferModeCountsRequestsThatLackARole(@TempDir Path directory) throws Exception {
+        String url = create("unprepared");
+        Path pem = new TestAuthority("clients").issue("localhost").writeTo(directory.resolve("node.pem"));
+        try (HttpAdapter http = HttpAdapter.builder(cluster.nodes.node(1))
+                .address("localhost:0")
+                .tls(Tls.pem(pem).prefer())
+                .access(file)
+                .start()) {
+            String token = TOKENS.get("sender");
+            SqsClient sender =
+                    cluster.client(http.address(), AccessKey.of(token), token, AwsRetryStrategy.doNotRetry());
+
+            sender.listQueues();
+            sender.sendMessage(r -> r.queueUrl(url).messageBody("m"));
+            sender.getQueueUrl(r -> r.queueName("unprepared"));
+
+            assertThat(RawHttp.once(
+                                    http.address(),
+                                    "GET /metrics HTTP/1.1",
+                                    List.of("Authorization: Bearer " + TOKENS.get("admin")),
+                                    new byte[0])
+                            .text())
+                    .contains("raftqueue_http_unprepared_total{why=\"tokenless\"} 2");
         }
     }
 
