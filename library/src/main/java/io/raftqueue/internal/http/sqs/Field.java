@@ -62,7 +62,13 @@ enum Field {
     /** The deepest structure of a request is an attribute in an entry of a batch. */
     private static final int MAX_DEPTH = 2;
 
-    /** More than any valid list or map has. It bounds the memory that a request takes once it is parsed. */
+    /**
+     * More values than a batch of ten messages with ten attributes each needs. It bounds the memory that a request takes
+     * once it is parsed.
+     */
+    static final int MAX_VALUES = 1_000;
+
+    /** More than any valid list or map has. */
     private static final int MAX_ELEMENTS = 100;
 
     private static final Map<String, Field> BY_JSON_NAME = new HashMap<>();
@@ -111,7 +117,14 @@ enum Field {
     }
 
     /** Whether a request can have this field in a structure at this depth; the request itself has depth 0. */
-    boolean occursAt(int depth) {
+    boolean occursAt(Action action, int depth) {
+        if (action == Action.RECEIVE_MESSAGE) {
+            // Thousands of long polls may wait, each with its parameters.
+            return shape == Shape.TEXT
+                    || this == ATTRIBUTE_NAMES
+                    || this == MESSAGE_ATTRIBUTE_NAMES
+                    || this == MESSAGE_SYSTEM_ATTRIBUTE_NAMES;
+        }
         return switch (shape) {
             case TEXT, TEXT_LIST -> true;
             case TEXT_MAP -> depth == 0;

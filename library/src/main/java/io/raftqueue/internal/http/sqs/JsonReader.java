@@ -16,17 +16,20 @@ final class JsonReader {
     }
 
     private final JsonParser parser;
+    private final Action action;
+    private int valueCount;
 
-    private JsonReader(JsonParser parser) {
+    private JsonReader(JsonParser parser, Action action) {
         this.parser = parser;
+        this.action = action;
     }
 
-    static Struct read(byte[] body) {
+    static Struct read(byte[] body, Action action) {
         try (JsonParser parser = Json.parser(body)) {
             if (parser.nextToken() == null) {
                 return new Struct();
             }
-            Struct request = new JsonReader(parser).struct("the body", 0);
+            Struct request = new JsonReader(parser, action).struct("the body", 0);
             Json.expectEnd(parser);
             return request;
         } catch (IOException e) {
@@ -36,10 +39,11 @@ final class JsonReader {
 
     private Struct struct(String name, int depth) throws IOException {
         expect(JsonToken.START_OBJECT, name, "an object");
+        countValue();
         var struct = new Struct();
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
             Field field = Field.ofJson(parser.currentName());
-            if (parser.nextToken() == JsonToken.VALUE_NULL || field == null || !field.occursAt(depth)) {
+            if (parser.nextToken() == JsonToken.VALUE_NULL || field == null || !field.occursAt(action, depth)) {
                 parser.skipChildren();
             } else {
                 struct.with(field, value(field, depth));
@@ -63,7 +67,15 @@ final class JsonReader {
         if (token == null || !token.isScalarValue() || token == JsonToken.VALUE_NULL) {
             throw new IOException(field.jsonName + " has a value that is neither a string nor a number");
         }
+        countValue();
         return parser.getText();
+    }
+
+    /** The limits of single lists and maps are not enough, because nesting multiplies them. */
+    private void countValue() throws IOException {
+        if (++valueCount > Field.MAX_VALUES) {
+            throw new IOException("it has more than " + Field.MAX_VALUES + " values");
+        }
     }
 
     private <T> List<T> list(Field field, Element<T> element) throws IOException {

@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class QueryReader {
     private static final byte[] ACTION = "Action=".getBytes(StandardCharsets.US_ASCII);
 
-    /** More than a batch of ten messages with ten attributes each needs. */
-    private static final int MAX_PARAMETERS = 1_000;
-
     private static final int MAX_SEGMENTS = 8;
     private static final int MAX_INDEX_DIGITS = 4;
 
@@ -62,8 +59,8 @@ final class QueryReader {
         var root = new Node();
         int count = 0;
         for (int start = 0; start < form.length; ) {
-            if (++count > MAX_PARAMETERS) {
-                throw malformed("it has more than " + MAX_PARAMETERS + " parameters");
+            if (++count > Field.MAX_VALUES) {
+                throw malformed("it has more than " + Field.MAX_VALUES + " parameters");
             }
             int end = indexOf('&', form, start, form.length);
             int equals = indexOf('=', form, start, end);
@@ -116,7 +113,7 @@ final class QueryReader {
         var struct = new Struct();
         node.children.forEach((name, child) -> {
             Field field = Field.ofQuery(name, action);
-            if (field != null && field.occursAt(depth)) {
+            if (field != null && field.occursAt(action, depth)) {
                 struct.with(field, value(field, child, depth));
             }
         });

@@ -86,7 +86,8 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
             }
             Action action = Action.named(name);
             receiving = action == Action.RECEIVE_MESSAGE;
-            Struct parameters = target != null ? JsonReader.read(call.body()) : QueryReader.read(call.body(), action);
+            Struct parameters =
+                    target != null ? JsonReader.read(call.body(), action) : QueryReader.read(call.body(), action);
             if (!queues.isSupported()) {
                 throw SqsError.SERVICE_UNAVAILABLE.exception(
                         "SQS is available once the cluster has a leader and all its nodes run release 0.3.0 or later");

@@ -39,7 +39,7 @@ public final class SqsFuzzTargets {
     public static Map<String, Supplier<FuzzTarget>> all() {
         return Map.of(
                 "sqs-json",
-                () -> requests(JsonReader::read, """
+                () -> requests(SqsFuzzTargets::readJson, """
                         {"MessageBody":"a\\r<é>","DelaySeconds":5,"MessageGroupId":"g","New":[{}],"MessageAttributes":{
                         "n":{"DataType":"Number.x","StringValue":"1.5e3"},"b":{"DataType":"Binary","BinaryValue":"AP8="}}}""", """
                         {"Entries":[{"Id":"a","MessageBody":"{}","MessageSystemAttributes":
@@ -63,6 +63,10 @@ public final class SqsFuzzTargets {
                         "{\"deadLetterTargetArn\":\"arn:aws:sqs:us-east-1:000000000000:dead\",\"maxReceiveCount\":\"3\"}"),
                 "sqs-signature",
                 SqsFuzzTargets::signature);
+    }
+
+    private static Struct readJson(byte[] json) {
+        return JsonReader.read(json, Action.SEND_MESSAGE_BATCH);
     }
 
     private static Struct readForm(byte[] form) {
@@ -188,7 +192,7 @@ public final class SqsFuzzTargets {
                 "MD5 of the attributes");
         String text = entry.required(Field.MESSAGE_BODY);
         byte[] json = written(out -> JsonWriter.INSTANCE.writeResult(Action.RECEIVE_MESSAGE, received, "id", out));
-        check(text.equals(JsonReader.read(json).text(Field.BODY)), "the body in JSON");
+        check(text.equals(readJson(json).text(Field.BODY)), "the body in JSON");
         byte[] xml = written(out -> XmlWriter.INSTANCE.writeResult(Action.RECEIVE_MESSAGE, received, "id", out));
         check(text.equals(elementText(xml, "Body")), "the body in XML");
     }

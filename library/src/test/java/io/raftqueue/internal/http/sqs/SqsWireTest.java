@@ -13,6 +13,8 @@ import java.net.URLEncoder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -149,6 +151,42 @@ class SqsWireTest {
         assertThat(response.status()).isEqualTo(400);
         assertThat(response.text()).startsWith("{\"__type\":\"com.amazonaws.sqs#");
         assertThat(sent()).isZero();
+    }
+
+    /** Each value takes some 50 bytes of heap for 2 bytes of JSON, so nested lists must not multiply their limits. */
+    @Test
+    void requestWithTooManyValuesIsRejected() throws IOException {
+        String list = "[" + "1,".repeat(99) + "1]";
+        String entry = "{\"Id\":\"#\",\"MessageBody\":\"a\",\"TagKeys\":" + list + ",\"QueueUrls\":" + list + "}";
+        String entries = IntStream.range(0, 10)
+                .mapToObj(i -> entry.replace("#", "e" + i))
+                .collect(Collectors.joining(","));
+
+        assertThat(json("SendMessageBatch", "{\"Entries\":[" + entries + "]}").text())
+                .contains("#InvalidParameterValue");
+        assertThat(sent()).isZero();
+    }
+
+    @Test
+    void largestBatchIsWithinTheLimitOnValues() throws IOException {
+        String attributes = IntStream.range(0, 10)
+                .mapToObj(i -> "\"a" + i + "\":{\"DataType\":\"String\",\"StringValue\":\"v\",\"BinaryValue\":\"\"}")
+                .collect(Collectors.joining(","));
+        String entries = IntStream.range(0, 10)
+                .mapToObj(
+                        i -> "{\"Id\":\"e" + i + "\",\"MessageBody\":\"a\",\"MessageAttributes\":{" + attributes + "}}")
+                .collect(Collectors.joining(","));
+
+        json("SendMessageBatch", "{\"Entries\":[" + entries + "]}");
+
+        assertThat(sent()).isEqualTo(10);
+    }
+
+    @Test
+    void receiveSkipsStructuresThatALongPollWouldRetain() throws IOException {
+        assertThat(json("ReceiveMessage", "{\"Entries\":1,\"MessageAttributes\":1,\"Tags\":1}")
+                        .text())
+                .isEqualTo("{}");
     }
 
     @Test
