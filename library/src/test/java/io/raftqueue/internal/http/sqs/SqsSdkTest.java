@@ -398,4 +398,60 @@ class SqsSdkTest {
         assertThat(sqs.listDeadLetterSourceQueues(r -> r.queueUrl(dead)).queueUrls())
                 .containsExactly(url);
     }
+
+    private static String redriveTo(String url, int maxReceiveCount) {
+        return "{\"deadLetterTargetArn\":\"" + attributes(url).get("QueueArn") + "\",\"maxReceiveCount\":"
+                + maxReceiveCount + "}";
+    }
+
+    @Test
+    void identityAndReceiveCountSurviveTwoRedrivesWithoutVisibilityTimeout() {
+        String last = create(name + "-last", Map.of());
+        String middle = create(name + "-middle", Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(last, 1)));
+        String url = create(name, Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(middle, 2)));
+        String id = send(url, "m").messageId();
+
+        List<Message> deliveries = List.of(one(url), one(url), one(middle), one(last));
+
+        assertThat(deliveries).extracting(Message::messageId).containsOnly(id);
+        assertThat(deliveries)
+                .extracting(message -> message.attributesAsStrings().get("ApproximateReceiveCount"))
+                .containsExactly("1", "2", "3", "4");
+        assertThat(deliveries.get(3).attributesAsStrings())
+                .containsEntry(
+                        "SentTimestamp", deliveries.get(0).attributesAsStrings().get("SentTimestamp"))
+                .containsEntry("DeadLetterQueueSourceArn", attributes(middle).get("QueueArn"));
+        assertFails(INVALID, () -> changeVisibility(url, deliveries.get(1), 30));
+        delete(url, deliveries.get(3)); // a receipt of another queue changes nothing
+        changeVisibility(last, deliveries.get(3), 0);
+        assertThat(one(last).messageId()).isEqualTo(id);
+    }
+
+    @Test
+    void deduplicationByGroupKeepsItsIdThroughARedrive() {
+        String dead = create(name + "-dead.fifo", Map.of("FifoQueue", "true", "VisibilityTimeout", "600"));
+        String url = create(
+                name + ".fifo",
+                Map.of(
+                        "FifoQueue",
+                        "true",
+                        "DeduplicationScope",
+                        "messageGroup",
+                        "VisibilityTimeout",
+                        "600",
+                        "RedrivePolicy",
+                        redriveTo(dead, 1)));
+        String first = send(url, "a", "a", "same").messageId();
+        assertThat(send(url, "again", "a", "same").messageId()).isEqualTo(first);
+        changeVisibility(url, one(url), 0);
+        Message moved = one(dead);
+
+        assertThat(moved.messageId()).isEqualTo(first);
+        assertThat(moved.attributesAsStrings())
+                .containsEntry("MessageGroupId", "a")
+                .containsEntry("MessageDeduplicationId", "same");
+        assertThat(send(url, "late", "a", "same").messageId()).isEqualTo(first);
+        assertThat(send(url, "b", "b", "same").messageId()).isNotEqualTo(first);
+        assertThat(one(url).body()).isEqualTo("b");
+    }
 }
