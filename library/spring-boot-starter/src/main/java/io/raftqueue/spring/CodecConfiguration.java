@@ -27,7 +27,8 @@ final class CodecConfiguration {
     static class Jackson3 {
         @Bean
         @ConditionalOnMissingBean
-        PayloadCodecFactory raftQueueCodecs(JsonMapper mapper) {
+        PayloadCodecFactory raftQueueCodecs(JsonMapper applicationMapper) {
+            JsonMapper mapper = Jackson2Nodes.addTo(applicationMapper);
             return withTextAndBytes(type -> {
                 ObjectReader reader = mapper.readerFor(mapper.constructType(type))
                         .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);

@@ -115,4 +115,15 @@ class ShopApplicationTest {
                 .isEqualTo("{\"order_id\":\"A-1\",\"body\":{\"amount\":990}}");
         assertThat(queues.queue("webhooks", Webhook.class).poll()).isEqualTo(webhook);
     }
+
+    record Legacy(com.fasterxml.jackson.databind.JsonNode body) {}
+
+    @Test
+    void aJackson2NodeKeepsItsContent() throws Exception {
+        QueueTemplate queues = service.getBean(QueueTemplate.class);
+        var legacy = new Legacy(new com.fasterxml.jackson.databind.ObjectMapper().readTree("{\"amount\":990}"));
+        queues.send("legacy", legacy);
+        assertThat(queues.queue("legacy", String.class).peek().payload()).isEqualTo("{\"body\":{\"amount\":990}}");
+        assertThat(queues.queue("legacy", Legacy.class).poll()).isEqualTo(legacy);
+    }
 }
