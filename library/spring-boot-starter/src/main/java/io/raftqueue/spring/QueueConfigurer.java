@@ -1,6 +1,7 @@
 package io.raftqueue.spring;
 
 import io.raftqueue.NotAllowedException;
+import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
@@ -147,7 +148,8 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
             entry.queue().configure(current -> change(current, entry.properties()));
             refusals.remove(name);
         } catch (RuntimeException e) {
-            if (e instanceof RaftQueueException && !(e instanceof NotAllowedException)) {
+            if (e instanceof RaftQueueException
+                    && !(e instanceof NotAllowedException || e instanceof QueueFullException)) {
                 throw e;
             }
             if (refusals.put(name, String.valueOf(e.getMessage())) == null) {

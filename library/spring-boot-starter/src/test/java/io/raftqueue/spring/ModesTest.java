@@ -29,8 +29,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +44,7 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** One application as a client, as a node and in a test, by properties alone. */
 class ModesTest {
@@ -186,6 +189,44 @@ class ModesTest {
         assertThat(health(application).status()).isEqualTo(QueueHealth.Status.DOWN);
         assertThat(readiness(application)).isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
         assertThat(application.getBean(RaftQueueProperties.class).toString()).doesNotContain(token);
+    }
+
+    @Test
+    void aQueueBeyondTheLimitOfTheClusterIsReportedAndHoldsUpNoOther() throws Exception {
+        RaftNode node = applications.closeLater(RaftNode.temporary());
+        IntStream.range(0, 1_000)
+                .mapToObj(n -> node.queue(n == 0 ? "greetings" : "q" + n, PayloadCodec.string())
+                        .sendAsync("hello"))
+                .toList()
+                .forEach(CompletableFuture::join);
+        var application = applications.start(
+                List.of(Greetings.class, StarterOnly.class),
+                beans -> beans.getBeanFactory().registerSingleton("node", node),
+                "raftqueue.queues.extra.lease=5m",
+                "raftqueue.queues.greetings.lease=5m");
+        await().until(() -> health(application).details().containsKey("refusedSettings"));
+        assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
+    }
+
+    @Test
+    void environmentVariablesOfKubernetesAndTheCommandLineAreIgnored() {
+        var variables = new SystemEnvironmentPropertySource(
+                "systemEnvironment",
+                Map.of(
+                        "RAFTQUEUE_TEMPORARY", "true",
+                        "RAFTQUEUE_QUEUES_ORDERS_MAXDELIVERIES", "3",
+                        "RAFTQUEUE_PORT", "tcp://localhost:3000",
+                        "RAFTQUEUE_SERVICE_HOST", "localhost",
+                        "RAFTQUEUE_SERVER", "localhost:3000"));
+        var application = applications.start(
+                List.of(StarterOnly.class),
+                beans -> beans.getEnvironment().getPropertySources().replace(variables.getName(), variables));
+        assertThat(application
+                        .getBean(RaftQueueProperties.class)
+                        .queues()
+                        .get("orders")
+                        .maxDeliveries())
+                .isEqualTo(3);
     }
 
     @Test
