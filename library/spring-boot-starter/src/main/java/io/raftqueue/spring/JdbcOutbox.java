@@ -6,20 +6,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** The outbox for PostgreSQL and H2: joins the caller's transaction, and ties the relay to the context's lifecycle. */
-final class JdbcOutbox implements Outbox, InitializingBean, SmartLifecycle {
+final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSingleton, SmartLifecycle, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcOutbox.class);
     private static final Set<String> DATABASES = Set.of("PostgreSQL", "H2");
 
     private final OutboxTable table;
     private final OutboxRelay relay;
+    private final Iterable<PlatformTransactionManager> managers;
     private final boolean createTable;
+    private final boolean dropTable;
 
     /** Spring keeps a set of synchronizations, so one instance wakes the relay once per transaction. */
     private final TransactionSynchronization wakeRelay = new WakeRelay();
@@ -27,10 +33,17 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartLifecycle {
     /** Why this outbox cannot be used. An application that never calls sendOnCommit must still start. */
     private volatile @Nullable String unsupported;
 
-    JdbcOutbox(OutboxTable table, OutboxRelay relay, boolean createTable) {
+    JdbcOutbox(
+            OutboxTable table,
+            OutboxRelay relay,
+            Iterable<PlatformTransactionManager> managers,
+            boolean createTable,
+            boolean dropTable) {
         this.table = table;
         this.relay = relay;
+        this.managers = managers;
         this.createTable = createTable;
+        this.dropTable = dropTable;
     }
 
     @Override
@@ -46,20 +59,39 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartLifecycle {
     }
 
     @Override
+    public void afterSingletonsInstantiated() {
+        for (PlatformTransactionManager manager : managers) {
+            if (manager instanceof ConfigurableTransactionManager configurable) {
+                CommitTracker.install(configurable);
+            }
+        }
+    }
+
+    @Override
+    public void destroy() {
+        if (dropTable && unsupported == null) {
+            table.drop();
+        }
+    }
+
+    @Override
     public void add(String queue, EncodedPayload payload, SendOptions options) {
         if (unsupported != null) {
             throw new IllegalStateException(unsupported);
         }
-        // After a transaction has completed, its listeners still see it as active, but without synchronization.
-        if (!TransactionSynchronizationManager.isActualTransactionActive()
-                || !TransactionSynchronizationManager.isSynchronizationActive()) {
+        if (!TransactionSynchronizationManager.isActualTransactionActive()) {
             throw new IllegalTransactionStateException(
                     "sendOnCommit needs a transaction: call it from a @Transactional method, or use send");
+        }
+        // After a transaction has completed, its listeners still see it as active, but without synchronization.
+        if (!TransactionSynchronizationManager.isSynchronizationActive() || CommitTracker.hasCommitted()) {
+            throw new IllegalTransactionStateException("sendOnCommit was called after its transaction had completed:"
+                    + " call it earlier, such as in the phase BEFORE_COMMIT, or in a new transaction");
         }
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new IllegalTransactionStateException("sendOnCommit cannot write in a read-only transaction");
         }
-        if (table.isAutoCommit()) {
+        if (!table.isInTransaction()) {
             throw new IllegalTransactionStateException(
                     "sendOnCommit needs a transaction of the primary DataSource, but the current one belongs to another"
                             + " resource");

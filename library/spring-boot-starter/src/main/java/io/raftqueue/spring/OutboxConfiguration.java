@@ -2,7 +2,9 @@ package io.raftqueue.spring;
 
 import io.raftqueue.QueueProvider;
 import io.raftqueue.spring.RaftQueueProperties.OutboxProperties;
+import java.util.UUID;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -11,6 +13,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.PlatformTransactionManager;
 
 /** Provides the outbox if the application has a {@link DataSource}. */
 @Configuration(proxyBeanMethods = false)
@@ -23,7 +26,11 @@ class OutboxConfiguration {
     @ConditionalOnMissingBean(Outbox.class)
     @DependsOnDatabaseInitialization
     JdbcOutbox raftQueueOutbox(
-            DataSource dataSource, QueueProvider provider, QueueConfigurer configurer, RaftQueueProperties properties) {
+            DataSource dataSource,
+            QueueProvider provider,
+            QueueConfigurer configurer,
+            ObjectProvider<PlatformTransactionManager> managers,
+            RaftQueueProperties properties) {
         OutboxProperties outbox = properties.outbox();
         if (outbox.batchSize() < 1 || outbox.batchSize() > 1_000) {
             throw new SetupException(
@@ -32,10 +39,13 @@ class OutboxConfiguration {
         if (outbox.pollInterval().toMillis() < 1) {
             throw new SetupException("raftqueue.outbox.poll-interval is too short.", "Set it to 1ms or more.");
         }
+        // A temporary node must not take the rows of another test context, or of an application on the same database.
+        boolean ownTable = properties.temporary() && outbox.createTable();
+        String name =
+                ownTable ? outbox.table() + "_" + UUID.randomUUID().toString().substring(0, 8) : outbox.table();
         // A live relay is silent only while it waits for a send.
-        var table =
-                new OutboxTable(dataSource, outbox.table(), properties.timeout().plusSeconds(20));
+        var table = new OutboxTable(dataSource, name, properties.timeout().plusSeconds(20));
         var relay = new OutboxRelay(table, provider, configurer, outbox.batchSize(), outbox.pollInterval());
-        return new JdbcOutbox(table, relay, outbox.createTable());
+        return new JdbcOutbox(table, relay, managers, outbox.createTable(), ownTable);
     }
 }

@@ -12,15 +12,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
@@ -29,10 +28,12 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.BadSqlGrammarException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.core.RowCallbackHandler;
+import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
@@ -44,14 +45,18 @@ final class OutboxTable {
     private static final String COLUMNS = "seq, id, queue, order_key, content_type, payload, options";
     private static final int CREATE_ATTEMPTS = 3;
 
+    /** Stays below the limit on bind parameters. A relay that finds this many rows taken is not needed. */
+    private static final int MAX_SKIPPED = 10_000;
+
     private final String name;
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
+    private final Manager manager;
     private final TransactionTemplate transactions;
     private final Duration idleTimeout;
     private volatile @Nullable String databaseName;
 
-    /** @param idleTimeout how long a relay may be silent before it loses its row locks */
+    /** @param idleTimeout how long a relay and the database wait for each other before they end a transaction */
     OutboxTable(DataSource dataSource, String name, Duration idleTimeout) {
         if (!name.matches("([A-Za-z_]\\w*\\.)?[A-Za-z_]\\w*")) {
             throw new SetupException(
@@ -62,7 +67,8 @@ final class OutboxTable {
         this.idleTimeout = idleTimeout;
         this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
-        this.transactions = new TransactionTemplate(new JdbcTransactionManager(dataSource));
+        this.manager = new Manager(dataSource);
+        this.transactions = new TransactionTemplate(manager);
         transactions.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
     }
 
@@ -113,17 +119,24 @@ final class OutboxTable {
         try {
             String script = new ClassPathResource("outbox.sql", OutboxTable.class)
                     .getContentAsString(StandardCharsets.UTF_8)
-                    .replaceAll(DEFAULT_NAME + "\\b", name)
-                    .replace(DEFAULT_NAME + "_order ON", name.substring(name.indexOf('.') + 1) + "_order ON");
+                    .replaceAll(DEFAULT_NAME + "\\b", name);
             return new ByteArrayResource(script.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Whether a statement of this thread would commit by itself. */
-    boolean isAutoCommit() {
-        return Boolean.TRUE.equals(jdbc.execute((ConnectionCallback<Boolean>) Connection::getAutoCommit));
+    void drop() {
+        transactions.executeWithoutResult(status -> jdbc.execute("DROP TABLE IF EXISTS " + name));
+    }
+
+    /**
+     * Whether a transaction manager will commit this thread's statements. The auto-commit flag alone cannot tell: a pool
+     * may turn it off, and then rolls back what nobody has committed.
+     */
+    boolean isInTransaction() {
+        return manager.ownsConnection()
+                && Boolean.FALSE.equals(jdbc.execute((ConnectionCallback<Boolean>) Connection::getAutoCommit));
     }
 
     void insert(String queue, EncodedPayload payload, SendOptions options) {
@@ -146,73 +159,118 @@ final class OutboxTable {
     /** Runs work in a transaction of its own, which holds the locks of {@link #claim}. */
     boolean inTransaction(BooleanSupplier work) {
         return Boolean.TRUE.equals(transactions.execute(status -> {
-            // Otherwise a machine that freezes or loses power holds its rows until TCP keepalive notices, for hours.
             if (databaseName().equals("PostgreSQL")) {
-                jdbc.execute("SET LOCAL idle_in_transaction_session_timeout = "
-                        + Math.min(idleTimeout.toMillis(), Integer.MAX_VALUE));
+                jdbc.execute((ConnectionCallback<Boolean>) this::setTimeouts);
             }
             return work.getAsBoolean();
         }));
     }
 
+    /** Otherwise either side waits for a peer that has frozen or lost power until TCP notices, which can take hours. */
+    private boolean setTimeouts(Connection connection) throws SQLException {
+        int millis = (int) Math.min(idleTimeout.toMillis(), Integer.MAX_VALUE);
+        int previous = connection.getNetworkTimeout();
+        connection.setNetworkTimeout(Runnable::run, millis);
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                if (status != STATUS_UNKNOWN) { // otherwise the connection is broken
+                    jdbc.execute((ConnectionCallback<Boolean>) pooled -> {
+                        pooled.setNetworkTimeout(Runnable::run, previous); // not every pool resets it
+                        return true;
+                    });
+                }
+            }
+        });
+        jdbc.execute("SET LOCAL idle_in_transaction_session_timeout = " + millis);
+        return true;
+    }
+
     /**
-     * Locks rows that no other relay holds and that can be sent now, and returns them in order: up to {@code limit}
-     * without a predecessor, and as many that follow them.
+     * Locks up to {@code limit} of the oldest rows that no other relay holds and that can be sent now, and returns them
+     * in order. It looks only at the start of the table, so its cost does not grow with a backlog.
      */
     List<OutboxRow> claim(int limit, Set<String> excludedQueues) {
-        List<OutboxRow> rows = new ArrayList<>(jdbc.query(
-                "SELECT " + COLUMNS + " FROM " + name + " o WHERE error IS NULL"
-                        + (excludedQueues.isEmpty() ? "" : " AND queue NOT IN " + placeholders(excludedQueues))
-                        + " AND (order_key IS NULL OR NOT EXISTS (SELECT 1 FROM " + name + " earlier"
-                        + " WHERE earlier.order_key = o.order_key AND earlier.seq < o.seq AND earlier.error IS NULL))"
-                        + " ORDER BY seq LIMIT " + limit + " FOR UPDATE SKIP LOCKED",
-                OutboxTable::row,
-                excludedQueues.toArray()));
-        rows.addAll(claimFollowers(rows, limit));
-        rows.sort(Comparator.comparingLong(OutboxRow::seq));
+        Set<String> takenKeys = new HashSet<>();
+        Set<Long> takenRows = new HashSet<>();
+        while (takenKeys.size() + takenRows.size() < MAX_SKIPPED) {
+            List<Candidate> oldest = oldest(limit, excludedQueues, takenKeys, takenRows);
+            List<OutboxRow> rows = lockInOrder(oldest);
+            if (!rows.isEmpty() || oldest.size() < limit) {
+                return rows;
+            }
+            for (Candidate candidate : oldest) {
+                if (candidate.orderKey() == null) {
+                    takenRows.add(candidate.seq());
+                } else {
+                    takenKeys.add(candidate.orderKey());
+                }
+            }
+        }
+        return List.of();
+    }
+
+    private record Candidate(long seq, @Nullable String orderKey) {}
+
+    /** One statement from the start of the table, so the first row of each order key has no committed predecessor. */
+    private List<Candidate> oldest(int limit, Set<String> excludedQueues, Set<String> takenKeys, Set<Long> takenRows) {
+        return jdbc.query(
+                "SELECT seq, order_key FROM " + name + " WHERE error IS NULL" + noneOf("queue", excludedQueues)
+                        + noneOf("order_key", takenKeys) + noneOf("seq", takenRows) + " ORDER BY seq LIMIT " + limit,
+                (result, number) -> new Candidate(result.getLong(1), result.getString(2)),
+                Stream.of(excludedQueues, takenKeys, takenRows)
+                        .flatMap(Set::stream)
+                        .toArray());
+    }
+
+    private static String noneOf(String column, Set<?> values) {
+        return values.isEmpty()
+                ? ""
+                : " AND (" + column + " IS NULL OR " + column + " NOT IN " + placeholders(values) + ")";
+    }
+
+    /** Locks the first row of each order key before its followers, so that relays do not split a group among them. */
+    private List<OutboxRow> lockInOrder(List<Candidate> candidates) {
+        Map<String, Long> headByKey = new HashMap<>();
+        List<Long> heads = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            if (candidate.orderKey() == null || headByKey.putIfAbsent(candidate.orderKey(), candidate.seq()) == null) {
+                heads.add(candidate.seq());
+            }
+        }
+        Map<Long, OutboxRow> locked = lock(heads);
+        locked.putAll(lock(candidates.stream()
+                .filter(candidate -> candidate.orderKey() != null
+                        && !locked.containsKey(candidate.seq())
+                        && locked.containsKey(headByKey.get(candidate.orderKey())))
+                .map(Candidate::seq)
+                .toList()));
+        // Another relay can hold a follower that was the head before an earlier row was committed.
+        Set<String> blocked = new HashSet<>();
+        List<OutboxRow> rows = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            OutboxRow row = locked.get(candidate.seq());
+            String key = candidate.orderKey();
+            if (row != null && (key == null || !blocked.contains(key))) {
+                rows.add(row);
+            } else if (key != null) {
+                blocked.add(key);
+            }
+        }
         return rows;
     }
 
-    /** Locks the rows behind the given heads, up to the first one of each order key that another relay holds. */
-    private List<OutboxRow> claimFollowers(List<OutboxRow> heads, int limit) {
-        Map<String, Long> headByKey = new HashMap<>();
-        for (OutboxRow head : heads) {
-            if (head.orderKey() != null) {
-                headByKey.put(head.orderKey(), head.seq());
-            }
-        }
-        if (headByKey.isEmpty()) {
-            return List.of();
-        }
-        Map<Long, String> candidates = new LinkedHashMap<>();
-        jdbc.query(
-                "SELECT seq, order_key FROM " + name + " WHERE error IS NULL AND order_key IN "
-                        + placeholders(headByKey.keySet()) + " ORDER BY seq LIMIT " + (headByKey.size() + limit),
-                (RowCallbackHandler) result -> candidates.put(result.getLong(1), result.getString(2)),
-                headByKey.keySet().toArray());
-        candidates.keySet().removeAll(new HashSet<>(headByKey.values()));
-        if (candidates.isEmpty()) {
-            return List.of();
-        }
+    private Map<Long, OutboxRow> lock(List<Long> seqs) {
         Map<Long, OutboxRow> locked = new HashMap<>();
-        jdbc.query(
-                        "SELECT " + COLUMNS + " FROM " + name + " WHERE error IS NULL AND seq IN "
-                                + placeholders(candidates.keySet()) + " FOR UPDATE SKIP LOCKED",
-                        OutboxTable::row,
-                        candidates.keySet().toArray())
-                .forEach(row -> locked.put(row.seq(), row));
-        // Another relay can hold a follower that was the head before an earlier row was committed.
-        Set<String> blocked = new HashSet<>();
-        List<OutboxRow> followers = new ArrayList<>();
-        candidates.forEach((seq, key) -> {
-            OutboxRow row = locked.get(seq);
-            if (row == null) {
-                blocked.add(key);
-            } else if (!blocked.contains(key)) {
-                followers.add(row);
-            }
-        });
-        return followers;
+        if (!seqs.isEmpty()) {
+            jdbc.query(
+                            "SELECT " + COLUMNS + " FROM " + name + " WHERE error IS NULL AND seq IN "
+                                    + placeholders(seqs) + " FOR UPDATE SKIP LOCKED",
+                            OutboxTable::row,
+                            seqs.toArray())
+                    .forEach(row -> locked.put(row.seq(), row));
+        }
+        return locked;
     }
 
     void delete(List<OutboxRow> rows) {
@@ -238,5 +296,22 @@ final class OutboxTable {
                 result.getString("content_type"),
                 result.getBytes("payload"),
                 result.getString("options"));
+    }
+
+    private static final class Manager extends JdbcTransactionManager {
+        private static final long serialVersionUID = 1L;
+
+        Manager(DataSource dataSource) {
+            super(dataSource);
+        }
+
+        /**
+         * Whether a JDBC or JPA transaction has bound a connection to this thread. A {@code JdbcTemplate} also binds one
+         * during a transaction of another resource; that one is synchronized, but has no transaction.
+         */
+        boolean ownsConnection() {
+            return TransactionSynchronizationManager.getResource(obtainDataSource()) instanceof ConnectionHolder holder
+                    && (!holder.isSynchronizedWithTransaction() || isExistingTransaction(doGetTransaction()));
+        }
     }
 }

@@ -42,10 +42,10 @@ final class QueueMetrics implements MeterBinder, DisposableBean {
             bindings.add(binding);
         }
         if (outbox.getIfUnique() instanceof JdbcOutbox jdbc) {
-            Gauge.builder("raftqueue.outbox.pending", jdbc, JdbcOutbox::pending)
+            Gauge.builder("raftqueue.outbox.pending", new BoundedGauge(jdbc::pending))
                     .description("Outbox rows that wait to be sent: if it grows, the cluster is unreachable or full")
                     .register(registry);
-            Gauge.builder("raftqueue.outbox.parked", jdbc, JdbcOutbox::parked)
+            Gauge.builder("raftqueue.outbox.parked", new BoundedGauge(jdbc::parked))
                     .description("Outbox rows that the cluster refused: their column error gives the reason")
                     .register(registry);
         }

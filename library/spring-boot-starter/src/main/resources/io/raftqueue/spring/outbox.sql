@@ -10,4 +10,3 @@ CREATE TABLE IF NOT EXISTS raftqueue_outbox (
     created_at   TIMESTAMP WITH TIME ZONE DEFAULT CURRENT_TIMESTAMP NOT NULL,
     error        VARCHAR                -- why the row is parked
 );
-CREATE INDEX IF NOT EXISTS raftqueue_outbox_order ON raftqueue_outbox (order_key, seq);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftqueue.CodecException;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
@@ -43,6 +44,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -85,7 +87,7 @@ class OutboxTest {
                 context -> {
                     context.getBeanFactory().registerSingleton("dataSource", dataSource);
                     context.getBeanFactory().registerSingleton("manager", transactions.getTransactionManager());
-                    if (all.stream().noneMatch(property -> property.startsWith("raftqueue.servers"))) {
+                    if (all.stream().noneMatch(property -> property.matches("raftqueue.(servers|temporary)=.*"))) {
                         context.getBeanFactory().registerSingleton("node", node);
                     }
                 },
@@ -235,6 +237,121 @@ class OutboxTest {
                 .isInstanceOf(CodecException.class);
         assertThat(rows("true")).isZero();
         assertThat(payloads("orders")).isEmpty();
+    }
+
+    @Test
+    void aPoolWithoutAutoCommitDoesNotHideATransactionOfAnotherDatabase() {
+        dataSource.setAutoCommit(false);
+        QueueTemplate queues = start();
+        var other = new TransactionTemplate(new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        for (Runnable before : List.<Runnable>of(() -> {}, () -> rows("true"))) {
+            assertThatThrownBy(() -> other.executeWithoutResult(status -> {
+                        before.run();
+                        queues.sendOnCommit("orders", "lost");
+                    }))
+                    .hasMessageContaining("another resource");
+        }
+        commit(() -> queues.sendOnCommit("orders", "kept"));
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("kept");
+    }
+
+    @Test
+    void aCallbackAfterTheCommitNeedsANewTransaction() {
+        dataSource.setAutoCommit(false);
+        QueueTemplate queues = start();
+        assertThatThrownBy(() -> afterCommit(() -> queues.sendOnCommit("orders", "lost")))
+                .hasMessageContaining("BEFORE_COMMIT");
+        afterCommit(() -> propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW)
+                .executeWithoutResult(status -> queues.sendOnCommit("orders", "kept")));
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("kept");
+    }
+
+    @Test
+    void innerTransactionsDecideOnTheirOwnMessages() {
+        QueueTemplate queues = start();
+        commit(() -> {
+            for (int inner :
+                    List.of(TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW)) {
+                propagation(inner).executeWithoutResult(status -> queues.sendOnCommit("orders", "inner"));
+                propagation(inner).executeWithoutResult(status -> {
+                    queues.sendOnCommit("orders", "rolled back");
+                    status.setRollbackOnly();
+                });
+            }
+            queues.sendOnCommit("orders", "outer");
+        });
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactlyInAnyOrder("inner", "inner", "outer");
+    }
+
+    private TransactionTemplate propagation(int behavior) {
+        var template = new TransactionTemplate(transactions.getTransactionManager());
+        template.setPropagationBehavior(behavior);
+        return template;
+    }
+
+    private void afterCommit(Runnable callback) {
+        commit(() -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                callback.run();
+            }
+        }));
+    }
+
+    @Test
+    void aTemporaryNodeLeavesTheRowsOfOthersAndNoTable() {
+        var owner = instance(List.of(StarterOnly.class));
+        owner.getBean(JdbcOutbox.class).stop();
+        commit(() -> owner.getBean(QueueTemplate.class).sendOnCommit("orders", "real"));
+        try (var test = instance(List.of(StarterOnly.class), Applications.TEMPORARY)) {
+            QueueTemplate queues = test.getBean(QueueTemplate.class);
+            commit(() -> queues.sendOnCommit("orders", "test"));
+            assertThat(await().until(() -> queues.queue("orders", String.class).poll(), first -> first != null))
+                    .isEqualTo("test");
+        }
+        assertThat(rows("true")).isEqualTo(1);
+        assertThat(jdbc.queryForList("SELECT LOWER(table_name) FROM information_schema.tables", String.class))
+                .noneMatch(table -> table.startsWith("raftqueue_outbox_"));
+    }
+
+    @Test
+    void aGaugeDoesNotWaitForAConnection() throws Exception {
+        dataSource.setMaximumPoolSize(1);
+        dataSource.setConnectionTimeout(Duration.ofHours(1).toMillis());
+        var meters = new SimpleMeterRegistry();
+        instance(List.of(StarterOnly.class)).getBean(QueueMetrics.class).bindTo(meters);
+        var pending = meters.get("raftqueue.outbox.pending").gauge();
+        try (Connection last = dataSource.getConnection()) {
+            await().until(() -> Double.isNaN(pending.value()));
+        }
+        await().until(() -> pending.value() == 0);
+    }
+
+    @Test
+    void aRelayLooksPastFullBatchesThatOthersHold() throws SQLException {
+        var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.batch-size=2");
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        application.getBean(JdbcOutbox.class).stop();
+        commit(() -> {
+            queues.sendOnCommit("orders", "a0", NONE.group("a").key("held"));
+            IntStream.range(1, 5).forEach(i -> queues.sendOnCommit("orders", "a" + i, NONE.group("a")));
+            IntStream.range(0, 3).forEach(i -> queues.sendOnCommit("orders", "plain", NONE.key("held" + i)));
+            queues.sendOnCommit("orders", "free");
+        });
+        try (Connection frozen = dataSource.getConnection();
+                var statement = frozen.createStatement()) {
+            frozen.setAutoCommit(false);
+            statement.execute("SELECT seq FROM raftqueue_outbox WHERE id LIKE 'held%' FOR UPDATE");
+            application.getBean(JdbcOutbox.class).start();
+            await().until(() -> !payloads("orders").isEmpty());
+            assertThat(payloads("orders")).containsExactly("free");
+            frozen.rollback();
+        }
+        awaitRelayed();
+        assertThat(payloads("orders")).hasSize(9).containsSubsequence("a0", "a1", "a2", "a3", "a4");
     }
 
     @Test

@@ -56,6 +56,33 @@ class PostgresOutboxTest extends OutboxTest {
         assertThat(takenOver).isTrue();
     }
 
+    @Test
+    void aRelayDoesNotWaitForeverForASilentDatabase() {
+        var dataSource = new DriverManagerDataSource(postgres.url());
+        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofSeconds(1));
+        assertThatThrownBy(() -> table.inTransaction(() -> {
+                    new JdbcTemplate(dataSource).execute("SELECT pg_sleep(20)");
+                    return true;
+                }))
+                .hasStackTraceContaining("PSQLException");
+    }
+
+    /** A search for a predecessor of each row would take minutes. */
+    @Test
+    void aClaimIsFastInALongBacklogOfFewGroups() {
+        var dataSource = new DriverManagerDataSource(postgres.url());
+        var jdbc = new JdbcTemplate(dataSource);
+        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
+        table.prepare(true);
+        jdbc.update("INSERT INTO raftqueue_outbox (id, queue, order_key, content_type, payload, options)"
+                + " SELECT n, 'orders', n % 2, 'text/plain', 'x', '{}' FROM generate_series(1, 200000) n");
+        table.inTransaction(() -> {
+            jdbc.execute("SET LOCAL statement_timeout = '10s'");
+            assertThat(table.claim(100, Set.of())).hasSize(100);
+            return true;
+        });
+    }
+
     @Override
     String emptyDatabase() {
         new JdbcTemplate(new DriverManagerDataSource(postgres.url())).execute("DROP TABLE IF EXISTS raftqueue_outbox");

@@ -96,10 +96,10 @@ class SpringBootIntegrationTest {
                             .value())
                     .isZero();
             assertThat(meters.get("raftqueue.outbox.pending").gauge().value()).isZero();
+            assertThat(meters.get("raftqueue.outbox.parked").gauge().value()).isZero();
         });
         assertThat(meters.get("raftqueue.send").tag("outbox", "true").timer().count())
                 .isEqualTo(1);
-        assertThat(meters.get("raftqueue.outbox.parked").gauge().value()).isZero();
         assertThat(meters.get("raftqueue_ready").gauge().value()).isEqualTo(1);
 
         assertThat(health(application)).startsWith("UP").contains("node01 Leader");
