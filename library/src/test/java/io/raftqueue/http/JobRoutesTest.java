@@ -306,6 +306,29 @@ class JobRoutesTest {
     }
 
     @Test
+    void aDeadLetterQueueNeedsTheSendRole(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("access.txt");
+        String dead = name + "-dead";
+        String own = "Authorization: Bearer " + AccessFile.addToken(file, "own", List.of("admin", name));
+        String both = "Authorization: Bearer " + AccessFile.addToken(file, "both", List.of("admin", name + "*"));
+        String setting = "'deadLetterQueue':'" + dead + "'";
+        json("PUT /queues/" + dead, "");
+        try (HttpAdapter guarded =
+                HttpAdapter.builder(node).address("localhost:0").access(file).start()) {
+            for (String body : List.of("{" + setting + "}", "{" + setting + ",'labels':{'a':'b'}}")) {
+                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(403);
+            }
+            assertThat(node.queueStats(name)).isNull();
+            assertThat(request(guarded, "PUT " + path, "{" + setting + "}", both)
+                            .status())
+                    .isEqualTo(201);
+            for (String body : List.of("{'lease':'1m'}", "{'deadLetterQueue':null}")) {
+                assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(204);
+            }
+        }
+    }
+
+    @Test
     void settlementsTakeTheNewOptions() throws IOException {
         queue.sendAll(List.of("a", "b"));
         json("POST " + lease() + "/nack?delay=1h&error=busy", "");

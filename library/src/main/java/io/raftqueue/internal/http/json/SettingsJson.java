@@ -21,10 +21,12 @@ public final class SettingsJson {
     /**
      * A partial update of a queue.
      *
+     * @param deadLetterQueue the queue that {@code settings} names for dead letters, or null if it names none
      * @param fifo null if it is not stated
      */
     public record Update(
             UnaryOperator<QueueSettings> settings,
+            @Nullable String deadLetterQueue,
             @Nullable Boolean fifo,
             Map<String, String> putLabels,
             Set<String> removeLabels) {
@@ -81,8 +83,14 @@ public final class SettingsJson {
                 }
             });
         }
+        QueueSetting target = QueueSetting.named("deadLetterQueue");
         return new Update(
-                QueueSetting.change(changes), seen.contains("fifo") ? fifo[0] : null, putLabels, removeLabels);
+                QueueSetting.change(changes),
+                target.apply(QueueSettings.DEFAULTS, changes.getOrDefault(target, ""))
+                        .deadLetterQueue(),
+                seen.contains("fifo") ? fifo[0] : null,
+                putLabels,
+                removeLabels);
     }
 
     private static void readLabels(JsonParser labels, Map<String, String> put, Set<String> remove) throws IOException {

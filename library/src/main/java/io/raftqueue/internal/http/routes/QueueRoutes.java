@@ -297,6 +297,9 @@ record QueueRoutes(RaftNode node, Executor blocking) {
                     "the body has no settings, such as {\"maxMessages\":1000,\"lease\":\"30s\"}: "
                             + Json.errorMessage(e));
         }
+        if (update.deadLetterQueue() != null) { // the leader will send to it on the client's behalf
+            call.principal().check(ClientRole.SEND, update.deadLetterQueue());
+        }
         boolean exists = node.queueStats(name) != null;
         RawQueues raw = NodeInternals.of(node).rawQueues();
         CompletableFuture<Void> done;
