@@ -63,7 +63,7 @@ public interface PayloadCodec<T> {
 
     /**
      * Returns a pass-through codec that exposes the stored message with its content type and headers. Intended for
-     * adapters.
+     * adapters. A message that is sent again has a priority or a name only if the options of that send give it one.
      */
     static PayloadCodec<EncodedMessage> raw() {
         return RawCodec.INSTANCE;

@@ -54,6 +54,9 @@ final class Payloads<T> {
                     e);
         }
         var headers = new LinkedHashMap<>(encoded.headers());
+        // Only the options schedule a message. A forwarded copy must not replace others or show what it does not have.
+        headers.remove(MessageBody.PRIORITY);
+        headers.remove(MessageBody.NAME);
         headers.putAll(options.headers());
         traces.addTo(headers, options.key() != null);
         if (options.group() != null) {

@@ -23,6 +23,7 @@ import io.raftqueue.SendResult.Status;
 import io.raftqueue.Settlement;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -170,6 +171,17 @@ class JobsTest {
 
         assertThat(first.stored()).isTrue();
         assertThat(again).isEqualTo(new SendResult(first.id(), Status.DUPLICATE, 0, 0));
+    }
+
+    @Test
+    void rawCopyShowsNoNameOrPriorityThatItDoesNotHave() throws Exception {
+        queue.send("original", REMINDER.priority(7).header("source", "shop"));
+        RaftQueue<EncodedMessage> raw = queue.node().queue(queue.name(), PayloadCodec.raw());
+
+        long id = raw.send(raw.peek().payload());
+
+        assertThat(queue.find(id).message().headers()).containsOnlyKeys("source");
+        assertThat(queue.find("reminder-17").message().id()).isEqualTo(1);
     }
 
     @Test
