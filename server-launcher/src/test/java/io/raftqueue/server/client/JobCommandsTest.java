@@ -162,6 +162,16 @@ class JobCommandsTest extends ProxiedNodeFixture {
     }
 
     @Test
+    void workUntilEmptyWaitsForTheRateLimit() {
+        run("set", name, "rateLimit=1/2s");
+        queue.sendAll(List.of("a", "b"));
+
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+
+        assertThat(stored()).isEmpty();
+    }
+
+    @Test
     void aMoveSaysThatARateLimitStoppedIt() {
         run("set", name, "rateLimit=1/h");
         queue.sendAll(List.of("a", "b"));

@@ -333,6 +333,7 @@ final class LibraryQueueClient implements QueueClient {
     public boolean isHeldBack(String queue) {
         QueueStats stats = handle(queue).node().queueStats(queue);
         return stats != null
+                && !stats.settings().paused()
                 && stats.depth() > stats.blocked()
                 && (stats.settings().rateLimit() != null || stats.settings().maxLeased() > 0);
     }

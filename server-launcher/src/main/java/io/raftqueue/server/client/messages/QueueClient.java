@@ -91,7 +91,7 @@ public interface QueueClient extends AutoCloseable {
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
 
-    /** Whether the queue had ready messages and a limit on deliveries when a lease last found nothing. */
+    /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {
         return false;
     }

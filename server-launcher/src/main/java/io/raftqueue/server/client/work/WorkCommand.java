@@ -244,6 +244,7 @@ public final class WorkCommand extends SingleQueueCommand {
             boolean backlog = client.hasBacklog(queue);
             onSuccess();
             return workers.stream().allMatch(worker -> worker.running() == 0)
+                    && !client.isHeldBack(queue) // the lease of isEmpty would use up what the limit allows next
                     && (!backlog || System.nanoTime() - lastHandledNanos > MAX_IDLE.toNanos());
         } catch (CommandFailure e) {
             onFailure(e);
@@ -258,7 +259,7 @@ public final class WorkCommand extends SingleQueueCommand {
             if (!next.isEmpty()) {
                 client.settle(queue, next, Settlement.release());
             }
-            return next.isEmpty();
+            return next.isEmpty() && !client.isHeldBack(queue);
         } catch (CommandFailure e) {
             if (e.exitCode() == CommandFailure.NOT_FOUND) {
                 return true;
