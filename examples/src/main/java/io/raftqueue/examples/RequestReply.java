@@ -4,6 +4,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.Map;
@@ -61,7 +62,8 @@ public final class RequestReply implements AutoCloseable {
 
     /** Answers requests. The function runs again for a request whose server died before it replied. */
     public static Worker serve(QueueProvider queues, UnaryOperator<String> answer) {
-        return queues.queue(REQUESTS, PayloadCodec.string()).subscribe(8, request -> {
+        WorkerOptions workers = WorkerOptions.of(8).prefetch(0); // a prefetched request is leased, and cannot expire
+        return queues.queue(REQUESTS, PayloadCodec.string()).subscribe(workers, request -> {
             Map<String, String> headers = request.message().headers();
             RaftQueue<String> replyTo =
                     queues.queue(Objects.requireNonNull(headers.get(REPLY_TO)), PayloadCodec.string());
