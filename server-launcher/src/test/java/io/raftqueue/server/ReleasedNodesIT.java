@@ -8,9 +8,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +105,23 @@ class ReleasedNodesIT {
                     .hasMessageContaining("upgrade")
                     .hasMessageNotContaining("malformed");
             assertThat(orders.deadLetters().requeue(id)).isTrue();
+        }
+    }
+
+    /** The client does not know the server's release yet, and the refusal must not wait for the deadline. */
+    @Test
+    void priorityInTheFirstCallIsRefusedWithoutBlockingOthers() throws Exception {
+        start("2d4fa509");
+        try (RaftQueueClient client =
+                RaftQueueClient.builder().to("http://" + http).open()) {
+            RaftQueue<String> orders = client.queue("orders", String.class);
+            var urgent = orders.withTimeout(Duration.ofHours(1))
+                    .sendAsync("a", SendOptions.none().priority(9));
+
+            assertThat(orders.send("b")).isEqualTo(1);
+            assertThatThrownBy(urgent::get)
+                    .hasCauseInstanceOf(NoLeaderException.class)
+                    .hasMessageContaining("upgrade");
         }
     }
 

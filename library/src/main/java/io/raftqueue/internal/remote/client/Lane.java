@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,8 +145,18 @@ final class Lane {
     /** Removes the first waiting call if its caller has gone and it may leave the order; otherwise returns null. */
     @Nullable
     CommandCall pollDone(CallOrder order) {
+        return pollIf(order, CommandCall::isDone);
+    }
+
+    /** Like {@link #pollDone}, for a call that the server is too old for. */
+    @Nullable
+    CommandCall pollUnsupported(CallOrder order) {
+        return pollIf(order, call -> servers.cannotDecode(call.command));
+    }
+
+    private @Nullable CommandCall pollIf(CallOrder order, Predicate<CommandCall> unsendable) {
         CommandCall first = waiting.peek();
-        if (first == null || !first.isDone() || !order.maySend(first)) {
+        if (first == null || !unsendable.test(first) || !order.maySend(first)) {
             return null;
         }
         removeFirst();
@@ -210,6 +221,7 @@ final class Lane {
             if (!fits
                     || position >= ClientCommand.MAX_COMMANDS_PER_REQUEST
                     || !order.maySend(call)
+                    || servers.cannotDecode(call.command)
                     || !call.tryBegin()) {
                 break;
             }

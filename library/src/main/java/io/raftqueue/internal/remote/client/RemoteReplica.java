@@ -205,9 +205,7 @@ public final class RemoteReplica implements QueueBackend {
         // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
         if (oldServer && command.withoutOptionalParts().level() > CommandCodec.LEVEL_6) {
             refresh(command.queue()); // finds out whether it has been upgraded
-            return CompletableFuture.failedFuture(new NoLeaderException(
-                    "not applied: not every member of the cluster is known to run a release that can do this;"
-                            + " upgrade them, or retry when they are up (" + describeState() + ")"));
+            return CompletableFuture.failedFuture(RequestSender.needsUpgrade(describeState()));
         }
         var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
         if (calls.admit(call)) {

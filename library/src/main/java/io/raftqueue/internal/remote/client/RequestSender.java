@@ -3,6 +3,7 @@ package io.raftqueue.internal.remote.client;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
@@ -192,6 +193,9 @@ final class RequestSender {
         try {
             while (!lifecycle.isStopped() && lane.senders <= lane.inFlight.size() + 1) {
                 discardDone(lane);
+                if (rejectUnsupported(lane)) {
+                    continue;
+                }
                 long now = System.nanoTime();
                 long nanos = nanosUntilReady(lane, now);
                 LaneRequest request = nanos == 0 ? lane.start(order, now) : null;
@@ -226,6 +230,34 @@ final class RequestSender {
                 lock.lock();
             }
         }
+    }
+
+    /**
+     * Rejects the first call if it was queued before the server turned out to be too old for it, so that it does not
+     * block those behind it. Releases the lock while it notifies the caller.
+     */
+    @GuardedBy("lock")
+    private boolean rejectUnsupported(Lane lane) {
+        CommandCall call = lane.pollUnsupported(order);
+        if (call == null) {
+            return false;
+        }
+        wakeAll(System.nanoTime());
+        lock.unlock();
+        try {
+            if (!call.discardIfDone()) {
+                call.reject(needsUpgrade("a client of " + servers));
+            }
+        } finally {
+            lock.lock();
+        }
+        return true;
+    }
+
+    static NoLeaderException needsUpgrade(String state) {
+        return new NoLeaderException(
+                "not applied: not every member of the cluster is known to run a release that can do this;"
+                        + " upgrade them, or retry when they are up (" + state + ")");
     }
 
     /**

@@ -8,6 +8,7 @@ import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.NotSentException;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
@@ -61,6 +62,9 @@ final class Server implements AutoCloseable {
     private volatile long downgradedUntil = System.nanoTime();
     private volatile long retryAt = System.nanoTime();
 
+    /** The format level in its latest response; 0 before the first. */
+    private volatile int level;
+
     /** Whether its latest response was a redirect. */
     volatile boolean redirects;
 
@@ -76,6 +80,11 @@ final class Server implements AutoCloseable {
     /** Whether this server supports only protocol version 1. */
     boolean isLegacy() {
         return System.nanoTime() - downgradedUntil < 0;
+    }
+
+    /** Whether it cannot decode commands above level 6. An upgraded server shows a higher level also in version 1. */
+    boolean lacksLevel7() {
+        return level < CommandCodec.LEVEL_7 && isLegacy();
     }
 
     /** Returns how long this server has asked the client to wait with {@code Retry-After}; 0 or less if it has not. */
@@ -116,7 +125,9 @@ final class Server implements AutoCloseable {
             throw rejection(reply, exchange.maybeApplied);
         }
         try {
-            return ProtocolResponse.decode(reply.body);
+            ProtocolResponse response = ProtocolResponse.decode(reply.body);
+            level = response.level();
+            return response;
         } catch (MalformedBytesException e) {
             throw new AttemptFailure(AttemptFailure.Kind.SERVER, String.valueOf(e.getMessage()), true);
         } catch (RuntimeException | Error e) {

@@ -8,6 +8,8 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.httpclient.ConnectionPool;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
@@ -307,6 +309,12 @@ final class Servers implements AutoCloseable {
     /** Whether that server supports only protocol version 1. */
     boolean isLegacy() {
         return servers.get(current).isLegacy();
+    }
+
+    /** Whether that server would reject a whole request that has this command in it. */
+    boolean cannotDecode(Command command) {
+        return servers.get(current).lacksLevel7()
+                && command.withoutOptionalParts().level() > CommandCodec.LEVEL_6;
     }
 
     /** Returns why the last request got no response, or an empty string if it got one. */
