@@ -11,6 +11,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.remote.ClientRequest;
+import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -326,6 +328,28 @@ class JobRoutesTest {
                 assertThat(request(guarded, "PUT " + path, body, own).status()).isEqualTo(204);
             }
         }
+    }
+
+    /** Its stats show no available message, so it would repeat an early response's request without pause. */
+    @Test
+    void aTakerOfProtocol1IsNotWokenWhileMaxLeasedIsReached() throws IOException {
+        json("PUT " + path, "{'maxLeased':1,'lease':'1h'}");
+        queue.sendAll(List.of("a", "b"));
+        lease();
+        Duration wait = Duration.ofMillis(500);
+        var request = new WireWriter(64).putByte(ClientRequest.VERSION_1);
+        new ClientRequest.Await(List.of(new ClientRequest.Watch(name, false)), wait.toMillis())
+                .write(request, ClientRequest.VERSION_1);
+
+        long start = System.nanoTime();
+        RawHttp.RawResponse response = RawHttp.once(
+                http.address(),
+                "POST /client HTTP/1.1",
+                List.of("Content-Type: application/octet-stream"),
+                request.toByteArray());
+
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(wait);
     }
 
     @Test

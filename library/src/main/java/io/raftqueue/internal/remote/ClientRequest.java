@@ -197,7 +197,9 @@ public sealed interface ClientRequest {
             int count = version == VERSION_1 ? 1 : in.getCount(1, MAX_QUEUES, 3, "number of queues");
             List<Watch> queues = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
-                queues.add(new Watch(queue(in), in.getFlag()));
+                // The stats of version 1 show what maxLeased holds back as blocked. A taker that was woken for it would
+                // see nothing, and ask again without pause.
+                queues.add(new Watch(queue(in), in.getFlag() || version == VERSION_1));
             }
             return new Await(queues, in.getNumber("time to wait"));
         }
