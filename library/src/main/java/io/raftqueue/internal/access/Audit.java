@@ -21,6 +21,13 @@ public final class Audit {
         LOG.info("{} from {}: {}", escaped(actor), escaped(from), escaped(action));
     }
 
+    /** Returns the text with at most three quarters of a line's length. Redacts first, so that no secret is cut in two. */
+    public static String shortened(String raw) {
+        String text = AccessKey.redact(Token.redact(raw));
+        int max = MAX_LENGTH * 3 / 4;
+        return text.length() > max ? text.substring(0, max) + "..." : text;
+    }
+
     /** Redacts tokens and access keys, and escapes the text to one line of ASCII, to prevent log injection. */
     static String escaped(String raw) {
         String text = AccessKey.redact(Token.redact(raw));

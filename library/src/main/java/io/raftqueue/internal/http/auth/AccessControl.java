@@ -304,9 +304,10 @@ public final class AccessControl {
         }
     }
 
+    /** Shortens a long request, so that the outcome after it fits into the audit line. */
     private static String request(AuthContext call) {
         String query = call.rawQuery();
-        return call.summary() + (query.isEmpty() ? "" : "?" + query);
+        return Audit.shortened(call.summary() + (query.isEmpty() ? "" : "?" + query));
     }
 
     public static String address(HttpServerExchange exchange) {

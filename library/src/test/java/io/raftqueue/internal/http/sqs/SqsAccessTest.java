@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -278,6 +279,18 @@ class SqsAccessTest {
                     .contains(
                             "admin from ", "SetQueueAttributes audited {DelaySeconds=5} 200", "DeleteQueue audited 200")
                     .doesNotContain("confidential", TOKENS.get("admin"), AccessKey.of(TOKENS.get("admin")));
+        }
+    }
+
+    @Test
+    void longRequestDoesNotPushItsStatusOutOfTheAuditLine() {
+        String url = create("many-tags");
+        List<String> keys =
+                IntStream.range(0, 40).mapToObj(i -> i + "k".repeat(100)).toList();
+        try (var audit = new LoggedLines("io.raftqueue.audit")) {
+            admin.untagQueue(r -> r.queueUrl(url).tagKeys(keys));
+
+            assertThat(audit.drain()).anyMatch(line -> line.contains("UntagQueue many-tags") && line.endsWith(" 200"));
         }
     }
 }
