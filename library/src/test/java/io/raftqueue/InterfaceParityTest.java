@@ -3,6 +3,7 @@ package io.raftqueue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.MoveDeadLetters;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +95,8 @@ class InterfaceParityTest {
     void theApiSubmitsEveryCommand() {
         assertThat(ArchitectureTest.CLASSES.stream()
                         .filter(type -> type.isRecord() && type.isAssignableTo(Command.class))
+                        // The leader submits it for the setting deadLetterQueue, and its own package builds it.
+                        .filter(type -> !type.isEquivalentTo(MoveDeadLetters.class))
                         .filter(type -> type.getConstructorCallsToSelf().stream()
                                 .allMatch(call ->
                                         call.getOriginOwner().getPackage().equals(type.getPackage()))))

@@ -39,7 +39,10 @@ public final class HeapCapacity implements AutoCloseable {
     /** The additional heap bytes of a message with a name. */
     private static final long NAME_BYTES = 150;
 
-    /** The heap bytes of a gap that a message removed out of order leaves among the waiting ones. */
+    /**
+     * The heap bytes of a gap that a message removed out of order leaves among the waiting ones. {@link #MESSAGE_BYTES}
+     * includes one.
+     */
     private static final long GAP_BYTES = 100;
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
@@ -89,7 +92,7 @@ public final class HeapCapacity implements AutoCloseable {
                 + now.groupCount() * GROUP_BYTES
                 + keys * KEY_BYTES
                 + now.nameCount() * NAME_BYTES
-                + now.gapCount() * GAP_BYTES
+                + Math.max(0, now.gapCount() - tracked) * GAP_BYTES
                 + now.labelBytes()
                 - state.used());
         inFlight.add(-appliedBytes);
