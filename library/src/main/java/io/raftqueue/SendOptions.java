@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import io.raftqueue.internal.text.MessageName;
+import io.raftqueue.internal.text.PrintableAscii;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
@@ -53,7 +54,7 @@ public record SendOptions(
      * @throws IllegalArgumentException if a value is invalid
      */
     public SendOptions {
-        if (key != null && !key.matches("[\\x20-\\x7e]{1,128}")) {
+        if (key != null && !PrintableAscii.matches(key, 128)) {
             throw new IllegalArgumentException("key \"" + key
                     + "\" is not usable: an idempotency key must be 1 to 128 printable ASCII characters");
         }

@@ -121,7 +121,7 @@ final class AtomicSend {
             Long earlier = target.newNames.get(name);
             TrackedMessage waiting = earlier != null || target.queue == null
                     ? null
-                    : target.queue.tracked.names.waiting(NameIndex.hash(name));
+                    : target.queue.tracked.names.waiting(target.queue.tracked.names.hash(name));
             if (earlier != null || (waiting != null && waiting != acked)) {
                 if (keeps(item, waiting)) {
                     return;
@@ -221,7 +221,8 @@ final class AtomicSend {
 
     /** Frees the name for the next message of the queue, unless the waiting message is kept. */
     private SendOutcome takeName(QueueData queue, OutgoingMessage item) {
-        UUID name = NameIndex.hash(Objects.requireNonNull(item.message().name()));
+        UUID name =
+                queue.tracked.names.hash(Objects.requireNonNull(item.message().name()));
         TrackedMessage holder = queue.tracked.names.holder(name);
         TrackedMessage leased = queue.tracked.names.leased(name);
         long leasedId = leased == null ? 0 : leased.id;

@@ -31,6 +31,9 @@ final class IdRuns {
 
     /** Returns the number of ids in the set that are smaller than {@code id}. */
     long countBelow(long id) {
+        if (count == 0) { // the usual case, asked several times for each message
+            return 0;
+        }
         long before = 0;
         for (Map.Entry<Long, Long> run : ends.headMap(id).entrySet()) {
             before += Math.min(id, run.getValue()) - run.getKey();

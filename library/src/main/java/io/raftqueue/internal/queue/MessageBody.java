@@ -45,7 +45,7 @@ public final class MessageBody {
         this.offset = offset;
         this.size = size;
         this.contentType = contentType;
-        this.headers = headers.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(headers));
+        this.headers = sortedCopy(headers);
         this.sentAtMillis = sentAtMillis;
         this.key = key;
         requireUnicode("content type", contentType);
@@ -56,6 +56,15 @@ public final class MessageBody {
         if (key != null) {
             requireUnicode("key", key);
         }
+    }
+
+    /** Most messages have no header or one, such as a group or a priority, which needs no tree. */
+    private static Map<String, String> sortedCopy(Map<String, String> headers) {
+        if (headers.size() == 1) {
+            Map.Entry<String, String> only = headers.entrySet().iterator().next();
+            return Collections.singletonMap(only.getKey(), only.getValue());
+        }
+        return headers.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(headers));
     }
 
     /** Returns the payload. A view copies it on each call. */

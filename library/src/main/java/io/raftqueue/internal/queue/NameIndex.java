@@ -1,6 +1,8 @@
 package io.raftqueue.internal.queue;
 
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +20,24 @@ final class NameIndex {
         }
     }
 
-    private final TreeMap<UUID, TrackedMessage> holders = new TreeMap<>();
+    /** Never iterated. Hashes are random, so a tree would miss the processor's cache at every level. */
+    private final Map<UUID, TrackedMessage> holders = new LinkedHashMap<>();
+
     private final TreeMap<Key, TrackedMessage> superseded = new TreeMap<>();
 
-    /** Hashes a name to 128 bits, so that a long one costs no more memory than a short one. */
-    static UUID hash(String name) {
-        return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+    private String lastName = "";
+    private UUID lastHash = new UUID(0, 0);
+
+    /**
+     * Hashes a name to 128 bits, so that a long one costs no more memory than a short one. Remembers the latest, because
+     * a send needs it several times.
+     */
+    UUID hash(String name) {
+        if (name.isEmpty() || !name.equals(lastName)) {
+            lastHash = UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+            lastName = name;
+        }
+        return lastHash;
     }
 
     int size() {
@@ -49,7 +63,7 @@ final class NameIndex {
         if (holder != null && holder.state == StoredState.LEASED) {
             return holder;
         }
-        var last = superseded.floorEntry(new Key(name, Long.MAX_VALUE));
+        var last = superseded.isEmpty() ? null : superseded.floorEntry(new Key(name, Long.MAX_VALUE));
         return last != null && last.getKey().name().equals(name) ? last.getValue() : null;
     }
 

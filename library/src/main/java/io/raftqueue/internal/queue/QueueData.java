@@ -176,7 +176,7 @@ final class QueueData {
         trackedMessage.group = Group.hash(group);
         trackedMessage.priority = (byte) scheduling.priority();
         if (scheduling.isNamed()) {
-            trackedMessage.setName(NameIndex.hash(Objects.requireNonNull(message.name())));
+            trackedMessage.setName(tracked.names.hash(Objects.requireNonNull(message.name())));
         }
         range.addHole(message.sentAtMillis(), limited);
         tracked.add(trackedMessage);
@@ -209,7 +209,7 @@ final class QueueData {
             restored.priority = (byte) message.priority();
             String messageName = message.name();
             if (messageName != null) {
-                restored.setName(NameIndex.hash(messageName));
+                restored.setName(tracked.names.hash(messageName));
             }
         }
         returnable.onReturned(id);
@@ -505,7 +505,7 @@ final class QueueData {
 
     List<StoredMessage> select(Selection selection) {
         if (selection instanceof Selection.Named named) {
-            UUID hash = NameIndex.hash(named.name());
+            UUID hash = tracked.names.hash(named.name());
             TrackedMessage waiting = tracked.names.waiting(hash);
             TrackedMessage message = waiting != null ? waiting : tracked.names.leased(hash);
             return message == null ? List.of() : List.of(describe(message));

@@ -18,21 +18,20 @@ public final class RecentSends {
         return table.size();
     }
 
-    /** Returns the id of the first message of the send with this retry id and content, or 0 if there is none. */
-    long find(long queueUid, String retryId, long content, long time) {
-        int slot = table.find(hash(queueUid, retryId, content));
+    /** Identifies a send. Includes the content, so that sends which share a retry id do not displace each other. */
+    static UUID hash(long queueUid, String retryId, long content) {
+        return IdempotencyKeys.hash(queueUid, content + " " + retryId);
+    }
+
+    /** Returns the id of the first message of the send with this hash, or 0 if there is none. */
+    long find(UUID hash, long time) {
+        int slot = table.find(hash);
         boolean known = slot >= 0 && arena.get(slot, KeyArena.TIME) > time - WINDOW_MILLIS;
         return known ? arena.get(slot, KeyArena.ID) : 0;
     }
 
-    /** Includes the content, so that sends which share a retry id do not displace each other. */
-    private static UUID hash(long queueUid, String retryId, long content) {
-        return IdempotencyKeys.hash(queueUid, content + " " + retryId);
-    }
-
-    void add(long queueUid, String retryId, long content, long firstId, long time, int capacity) {
-        UUID hash = hash(queueUid, retryId, content);
-        int before = table.find(hash);
+    void add(UUID hash, long content, long firstId, long time, int capacity) {
+        int before = nextDue() <= time ? table.find(hash) : -1; // only an expired record can have this hash
         if (before >= 0 || table.size() >= capacity) {
             table.remove(before >= 0 ? before : table.first());
         }

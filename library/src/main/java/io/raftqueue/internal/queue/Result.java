@@ -82,7 +82,7 @@ public sealed interface Result {
      * @param parts 2 to {@link #MAX_PARTS} non-empty {@link Taken} or {@link Leased} results, in delivery order
      */
     record Runs(List<Result> parts) implements Result {
-        static final int MAX_PARTS = 256;
+        static final int MAX_PARTS = 1_000;
 
         public Runs {
             parts = List.copyOf(parts);

@@ -58,15 +58,21 @@ final class SendRules {
             content = item.message().fingerprint(content, false);
         }
         QueueData existing = queues.find(command.queue());
-        long firstId = existing == null ? 0 : recent.find(existing.uid(), retryId, content, batch.time);
+        UUID hash = existing == null ? null : RecentSends.hash(existing.uid(), retryId, content);
+        long firstId = hash == null ? 0 : recent.find(hash, batch.time);
         if (firstId > 0) {
             return new Result.Sent(firstId, command.bodies());
         }
         Result result = checkAndStore(command, batch);
         if (result instanceof Result.Sent sent) {
             recent.add(
-                    Objects.requireNonNull(queues.find(command.queue())).uid(),
-                    retryId,
+                    hash != null
+                            ? hash
+                            : RecentSends.hash(
+                                    Objects.requireNonNull(queues.find(command.queue()))
+                                            .uid(),
+                                    retryId,
+                                    content),
                     content,
                     sent.firstId(),
                     batch.time,
@@ -90,9 +96,12 @@ final class SendRules {
         if (mode == null) {
             return new Result.SentEach(ids(outcomes));
         }
-        boolean plain =
-                outcomes.stream().allMatch(each -> each.kind() == SendOutcome.Kind.STORED && each.leasedId() == 0);
-        return plain ? new Result.Sent(outcomes.get(0).id(), outcomes.size()) : new Result.Outcomes(outcomes);
+        for (SendOutcome outcome : outcomes) {
+            if (outcome.kind() != SendOutcome.Kind.STORED || outcome.leasedId() != 0) {
+                return new Result.Outcomes(outcomes);
+            }
+        }
+        return new Result.Sent(outcomes.get(0).id(), outcomes.size());
     }
 
     private static List<Long> ids(List<SendOutcome> outcomes) {
@@ -116,7 +125,7 @@ final class SendRules {
 
     /** Removes the waiting message with this name. */
     Result cancel(QueueData queue, String name, BatchContext batch) {
-        UUID hash = NameIndex.hash(name);
+        UUID hash = queue.tracked.names.hash(name);
         TrackedMessage waiting = queue.tracked.names.waiting(hash);
         TrackedMessage leased = queue.tracked.names.leased(hash);
         if (waiting != null) {

@@ -6,6 +6,7 @@ import io.raftqueue.internal.queue.DeliveryCommand.SettleCommand;
 import io.raftqueue.internal.queue.EncodedMessages.WithOptions;
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.PrintableAscii;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,10 +127,7 @@ public sealed interface SendingCommand extends Command {
         public static final int MAX_RETRY_ID_LENGTH = 128;
 
         public SendMode {
-            if (retryId != null
-                    && (retryId.isEmpty()
-                            || retryId.length() > MAX_RETRY_ID_LENGTH
-                            || retryId.chars().anyMatch(c -> c < ' ' || c > '~'))) {
+            if (retryId != null && !PrintableAscii.matches(retryId, MAX_RETRY_ID_LENGTH)) {
                 throw new IllegalArgumentException(
                         "a retry id must have 1 to " + MAX_RETRY_ID_LENGTH + " printable ASCII characters");
             }

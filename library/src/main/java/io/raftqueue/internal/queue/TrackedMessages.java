@@ -152,12 +152,12 @@ final class TrackedMessages {
 
     void add(TrackedMessage message) {
         byId.put(message.id, message);
-        index(message);
+        index(message, true);
     }
 
     void remove(TrackedMessage message) {
         byId.remove(message.id);
-        unindex(message);
+        unindex(message, true);
     }
 
     /**
@@ -197,17 +197,19 @@ final class TrackedMessages {
      * @param until when the new state expires, or 0 for never
      */
     void setState(TrackedMessage message, StoredState state, long until) {
-        unindex(message);
+        // The holder of a name stays it, unless it becomes a dead letter or was one.
+        boolean keepsName = !message.hasLostName() && !message.state.isDead() && !state.isDead();
+        unindex(message, !keepsName);
         message.state = state;
         message.until = until;
-        index(message);
+        index(message, !keepsName);
     }
 
     /** Takes the name from a message, so that a new one can have it. */
     void supersede(TrackedMessage message) {
-        unindex(message);
+        unindex(message, true);
         message.loseName();
-        index(message);
+        index(message, true);
     }
 
     void extendLeases(long millis) {
@@ -218,7 +220,7 @@ final class TrackedMessages {
         }
     }
 
-    private void index(TrackedMessage message) {
+    private void index(TrackedMessage message, boolean withName) {
         counts[message.state.number()]++;
         liveBytes += message.state.isDead() ? 0 : message.bytes;
         if (message.state.isDead()) {
@@ -233,7 +235,7 @@ final class TrackedMessages {
         } else if (message.state == StoredState.READY) {
             ready.put(message.id, message);
         }
-        UUID name = message.name();
+        UUID name = withName ? message.name() : null;
         if (name != null && !message.state.isDead()) {
             names.add(message, name);
         }
@@ -273,7 +275,7 @@ final class TrackedMessages {
         return expiresFirst ? Math.min(message.until, message.expires) : message.until;
     }
 
-    private void unindex(TrackedMessage message) {
+    private void unindex(TrackedMessage message, boolean withName) {
         counts[message.state.number()]--;
         liveBytes -= message.state.isDead() ? 0 : message.bytes;
         dead.remove(message.id);
@@ -289,7 +291,7 @@ final class TrackedMessages {
         } else if (message.state == StoredState.READY) {
             ready.remove(message.id);
         }
-        UUID name = message.name();
+        UUID name = withName ? message.name() : null;
         if (name != null && !message.state.isDead()) {
             names.remove(message, name);
         }

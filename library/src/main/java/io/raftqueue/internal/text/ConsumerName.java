@@ -8,11 +8,7 @@ public final class ConsumerName {
 
     /** Whether the name has 1 to {@value #MAX_LENGTH} printable ASCII characters, and so is safe in a terminal. */
     public static boolean isValid(String name) {
-        boolean valid = !name.isEmpty() && name.length() <= MAX_LENGTH;
-        for (int i = 0; valid && i < name.length(); i++) {
-            valid = name.charAt(i) >= ' ' && name.charAt(i) <= '~';
-        }
-        return valid;
+        return PrintableAscii.matches(name, MAX_LENGTH);
     }
 
     /** Returns the name, or throws IllegalArgumentException if it is invalid. */

@@ -15,9 +15,12 @@ public final class MessageName {
             throw new IllegalArgumentException(
                     "the name of a message must have 1 to " + MAX_LENGTH + " characters, not " + name.length());
         }
-        if (name.codePoints().anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
-            throw new IllegalArgumentException(
-                    "the name of a message must be Unicode text without control characters such as a line break");
+        for (int i = 0; i < name.length(); i = name.offsetByCodePoints(i, 1)) {
+            int c = name.codePointAt(i);
+            if (Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE) {
+                throw new IllegalArgumentException(
+                        "the name of a message must be Unicode text without control characters such as a line break");
+            }
         }
         return name;
     }

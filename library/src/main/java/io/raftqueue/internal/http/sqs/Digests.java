@@ -8,14 +8,18 @@ import java.util.HexFormat;
 
 /** The hashes of the protocol. SDKs use MD5 as a checksum only. */
 final class Digests {
+    // Cloning a digest is much cheaper than looking up its provider.
+    private static final MessageDigest MD5 = named("MD5");
+    private static final MessageDigest SHA_256 = named("SHA-256");
+
     private Digests() {}
 
     static MessageDigest md5() {
-        return named("MD5");
+        return copy(MD5);
     }
 
     static MessageDigest sha256() {
-        return named("SHA-256");
+        return copy(SHA_256);
     }
 
     static String md5Hex(byte[] bytes) {
@@ -38,6 +42,14 @@ final class Digests {
 
     static void update(MessageDigest digest, String text) {
         update(digest, text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static MessageDigest copy(MessageDigest blank) {
+        try {
+            return (MessageDigest) blank.clone();
+        } catch (CloneNotSupportedException e) {
+            return named(blank.getAlgorithm());
+        }
     }
 
     private static MessageDigest named(String algorithm) {
