@@ -10,7 +10,7 @@ import java.util.List;
  * {@link WorkerOptions#backoff(Backoff)}. It is called concurrently, on the handlers' threads.
  *
  * <pre>{@code
- * Backoff backoff = (count, failure) -> failure instanceof RateLimited e ? e.retryAfter() : Duration.ofSeconds(count);
+ * Backoff backoff = (count, failure) -> Duration.ofSeconds(failure instanceof TimeoutException ? 60 : count);
  * }</pre>
  *
  * @since 0.3.0

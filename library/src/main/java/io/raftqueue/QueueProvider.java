@@ -38,7 +38,7 @@ public interface QueueProvider extends AutoCloseable {
      * an idempotency key to make a retry after an {@link OutcomeUnknownException} safe. Requires all members to run
      * 0.3.0 or later.
      *
-     * <pre>{@code queues.sendAtomically(sends -> sends.send(billing, order).send(shipping, order));}</pre>
+     * <pre>{@code node.sendAtomically(sends -> sends.send(invoices, invoice).send(mails, "shipped"));}</pre>
      *
      * @return what happened to each message, in order
      * @throws QueueFullException if one of the queues is full

@@ -188,7 +188,7 @@ final class QueueData {
 
     /** Whether the message with this id was taken and may be returned. */
     private boolean isReturnable(long id, Rules rules) {
-        return range.hasPassed(id, rules.restoresScheduling())
+        return range.hasPassed(id, rules.hasPrioritiesAndNames())
                 && returnable.contains(id)
                 && id >= nextBody() - sent()
                 && counters.taken > 0
@@ -205,7 +205,7 @@ final class QueueData {
         TrackedMessage restored =
                 new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
         restored.group = Group.hash(message.group());
-        if (restored.group == 0 && batch.queues.rules().restoresScheduling()) {
+        if (restored.group == 0 && batch.queues.rules().hasPrioritiesAndNames()) {
             restored.priority = (byte) message.priority();
             String messageName = message.name();
             if (messageName != null) {
@@ -384,7 +384,7 @@ final class QueueData {
 
     /** Whether the message was removed by an ack of this delivery. */
     boolean wasAckedBy(long id, long entry, Rules rules) {
-        return range.hasPassed(id, rules.restoresScheduling()) && settled.wasAckedBy(uid, id, entry);
+        return range.hasPassed(id, rules.hasPrioritiesAndNames()) && settled.wasAckedBy(uid, id, entry);
     }
 
     /** Deletes a message from the range. Returns false if the range does not contain it. */

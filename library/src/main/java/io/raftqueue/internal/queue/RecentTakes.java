@@ -51,14 +51,14 @@ final class RecentTakes {
 
     RecentTakes(Rules rules) {
         this.useRuns = rules.usesRuns();
-        this.hasNames = rules.restoresScheduling();
+        this.hasNames = rules.hasPrioritiesAndNames();
         this.maxSize = rules.limits().maxRecentTakes();
     }
 
     /** Returns these records converted to the rules of another level. */
     RecentTakes withRules(Rules rules) {
         if (rules.usesRuns() == useRuns) {
-            hasNames = rules.restoresScheduling();
+            hasNames = rules.hasPrioritiesAndNames();
             return this;
         }
         RecentTakes converted = new RecentTakes(rules);

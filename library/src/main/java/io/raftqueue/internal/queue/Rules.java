@@ -20,7 +20,7 @@ package io.raftqueue.internal.queue;
  * @param recordsFailures whether failed deliveries are counted, and dead letters record when they were dead-lettered
  * @param findsQuotedKeys whether a key that is not in use is also looked up in double quotes, among the keys of
  *     earlier levels
- * @param restoresScheduling whether messages have priorities and names: a returned message gets them back from its
+ * @param hasPrioritiesAndNames whether messages have priorities and names: a returned message gets them back from its
  *     reserved headers, and may have overtaken older messages
  * @param recordsCreation whether a queue records when it was created
  * @param limits identical at all levels
@@ -37,7 +37,7 @@ record Rules(
         boolean fingerprintsTraceHeaders,
         boolean recordsFailures,
         boolean findsQuotedKeys,
-        boolean restoresScheduling,
+        boolean hasPrioritiesAndNames,
         boolean recordsCreation,
         Limits limits) {
     /**

@@ -152,7 +152,7 @@ class StateModelTest {
                     defaults.fingerprintsTraceHeaders(),
                     defaults.recordsFailures(),
                     defaults.findsQuotedKeys(),
-                    defaults.restoresScheduling(),
+                    defaults.hasPrioritiesAndNames(),
                     defaults.recordsCreation(),
                     new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3));
         }
