@@ -669,7 +669,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
         return Calls.completeOn(inner, threads);
     }
 
-    private static long deadline(Duration timeout) {
+    static long deadline(Duration timeout) {
         Duration bounded = timeout.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365) : timeout;
         return System.nanoTime() + (bounded.isNegative() ? 0 : bounded.toNanos());
     }

@@ -41,7 +41,7 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     private long deadline() {
-        return System.nanoTime() + node.options.deadline().toNanos();
+        return ReplicatedNode.deadline(node.options.deadline());
     }
 
     private CompletableFuture<Result> submit(Supplier<Command> command) {

@@ -819,7 +819,7 @@ class StateModelTest {
         }
     }
 
-    /** A command that crashed the state, or left a snapshot that cannot be read, would stop every member for good. */
+    /** A command that crashed the state, or left an unreadable snapshot, would stop every member permanently. */
     @Test
     void noDecodableCommandBreaksTheState() {
         Run run = new Run(FIRST_JOBS_SEED, InjectedBug.NONE);
