@@ -344,7 +344,6 @@
             </includes>
             <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
-              <test.fork>${surefire.forkNumber}</test.fork>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>
@@ -363,7 +362,6 @@
             </includes>
             <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
-              <test.fork>${surefire.forkNumber}</test.fork>
               <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.thread.mode.default>SEPARATE_THREAD</junit.jupiter.execution.timeout.thread.mode.default>

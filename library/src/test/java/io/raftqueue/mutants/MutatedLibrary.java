@@ -2,6 +2,7 @@ package io.raftqueue.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.simulation.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -123,10 +124,13 @@ final class MutatedLibrary extends URLClassLoader {
         return summary.getSummary().getFailures();
     }
 
-    /** Loads the project's classes itself instead of delegating to the parent. */
+    /**
+     * Loads the project's classes itself instead of delegating to the parent. {@link FreePorts} is shared, because each
+     * copy would reserve a block of ports.
+     */
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith("io.raftqueue.")) {
+        if (!name.startsWith("io.raftqueue.") || name.equals(FreePorts.class.getName())) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {

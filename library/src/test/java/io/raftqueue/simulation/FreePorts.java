@@ -10,15 +10,20 @@ import java.util.stream.IntStream;
 /**
  * Hands out unused loopback ports. They lie below Linux's ephemeral range (32768 and up), where an outgoing connection
  * could take a port before its node listens on it, or while that node restarts.
+ *
+ * <p>Another test JVM must not take it then either. Each JVM therefore reserves a block of ports by listening on the
+ * first of them until it exits, which also separates concurrent builds.
  */
 public final class FreePorts {
-    /** The number of this test JVM, from 1. Each of four JVMs has its own port range. */
-    private static final int FORK = Integer.getInteger("test.fork", 1);
+    private static final int LOWEST = 10_000;
+    private static final int BLOCK_SIZE = 1_000;
+    private static final int BLOCKS = 22;
 
-    private static final int COUNT = 5_500;
-    private static final int FIRST = 10_000 + (FORK - 1) % 4 * COUNT;
+    private static final ServerSocket RESERVATION = reserveBlock();
+    private static final int FIRST = RESERVATION.getLocalPort() + 1;
+    private static final int COUNT = BLOCK_SIZE - 1;
 
-    /** Starts at a random offset, so that concurrent builds rarely collide. */
+    /** Starts at a random offset, away from processes that the block's previous owner may have left behind. */
     private static int next = ThreadLocalRandom.current().nextInt(COUNT);
 
     private FreePorts() {}
@@ -38,8 +43,24 @@ public final class FreePorts {
         return IntStream.range(0, count).map(i -> one()).boxed().toList();
     }
 
+    private static ServerSocket reserveBlock() {
+        var failure = new IllegalStateException("all " + BLOCKS + " port blocks are reserved; run fewer tests at once");
+        for (int block = 0; block < BLOCKS; block++) {
+            try {
+                return listen(LOWEST + block * BLOCK_SIZE);
+            } catch (IOException reserved) {
+                failure.addSuppressed(reserved);
+            }
+        }
+        throw failure;
+    }
+
+    private static ServerSocket listen(int port) throws IOException {
+        return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+    }
+
     private static boolean isFree(int port) {
-        try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        try (var socket = listen(port)) {
             return socket.isBound();
         } catch (IOException inUse) {
             return false;

@@ -1,0 +1,45 @@
+package io.raftqueue.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class FreePortsTest {
+    /** Enough to go through all ports of a JVM. */
+    private static final int PORTS = 1_000;
+
+    /** A port is unbound until its node has started, and while that node restarts. */
+    @Test
+    void concurrentJvmsNeverGetTheSamePort() throws Exception {
+        Set<Integer> ours = Set.copyOf(FreePorts.of(PORTS));
+
+        Process other = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        OtherJvm.class.getName())
+                .redirectErrorStream(true)
+                .start();
+        String printed = new String(other.getInputStream().readAllBytes(), UTF_8);
+
+        assertThat(other.waitFor()).as(printed).isZero();
+        Set<Integer> theirs = printed.lines()
+                .filter(line -> line.matches("\\d+"))
+                .map(Integer::valueOf)
+                .collect(Collectors.toSet());
+        assertThat(theirs).isNotEmpty();
+        assertThat(theirs.stream().filter(ours::contains).count())
+                .as("shared ports")
+                .isZero();
+    }
+
+    static final class OtherJvm {
+        public static void main(String[] args) {
+            FreePorts.of(PORTS).forEach(System.out::println);
+        }
+    }
+}
