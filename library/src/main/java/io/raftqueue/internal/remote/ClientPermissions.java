@@ -1,8 +1,18 @@
 package io.raftqueue.internal.remote;
 
 import io.raftqueue.internal.access.ClientRole;
+import java.util.Arrays;
 
 /** The permissions of one client. */
 public interface ClientPermissions {
+    /** For decisions that do not reject the request, such as which queues to list. */
     boolean allows(ClientRole role, String queue);
+
+    /**
+     * Whether a request that needs one of these roles for the queue is served. While tokens are not enforced yet, the
+     * server also counts the requests that it would reject.
+     */
+    default boolean admits(String queue, ClientRole... sufficient) {
+        return Arrays.stream(sufficient).anyMatch(role -> allows(role, queue));
+    }
 }

@@ -21,17 +21,21 @@ public final class CommandChecks {
     private CommandChecks() {}
 
     public static void check(ClientPermissions permissions, ClientRole role, String queue) {
-        if (!permissions.allows(role, queue)) {
-            throw new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
-                    + ", which the client's token does not have; grant it in the access file");
+        if (!permissions.admits(queue, role)) {
+            throw notAllowed(role, queue);
         }
     }
 
     /** Stats are visible with either the receive or the browse role. */
     public static void checkStatsAccess(ClientPermissions permissions, String queue) {
-        if (!permissions.allows(ClientRole.RECEIVE, queue)) {
-            check(permissions, ClientRole.BROWSE, queue);
+        if (!permissions.admits(queue, ClientRole.RECEIVE, ClientRole.BROWSE)) {
+            throw notAllowed(ClientRole.BROWSE, queue);
         }
+    }
+
+    private static NotAllowedException notAllowed(ClientRole role, String queue) {
+        return new NotAllowedException("not applied: this needs role " + role.word() + " for queue " + queue
+                + ", which the client's token does not have; grant it in the access file");
     }
 
     /**

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,17 +108,28 @@ public final class AccessControl {
         String authorization = call.header("Authorization");
         String token = authorization == null ? null : token(authorization.strip());
         Client client = signature != null ? signature.identify(call, list) : token == null ? null : list.client(token);
-        call.principal(new Principal(
-                client,
-                prefers(),
-                authorization == null
-                        ? "there is no token"
-                        : token == null
-                                ? "the Authorization header is neither Bearer, nor Basic with a token as " + "password"
-                                : "this token is not in the access file of this node"));
+        String authError = authorization == null
+                ? "there is no token"
+                : token == null
+                        ? "the Authorization header is neither Bearer, nor Basic with a token as password"
+                        : "this token is not in the access file of this node";
+        call.principal(
+                prefers()
+                        ? new Principal(client, true, authError, countTokenlessOnce())
+                        : new Principal(client, false, authError));
         if (client != null) {
             authenticated.put(call, list); // last, because from here on refresh() may replace the principal
         }
+    }
+
+    /** A request may lack several roles, but counts once. */
+    private Runnable countTokenlessOnce() {
+        var counted = new AtomicBoolean();
+        return () -> {
+            if (counted.compareAndSet(false, true)) {
+                tokenless.increment();
+            }
+        };
     }
 
     /** Rejects a signed request if its headers name no client. */
@@ -133,7 +143,7 @@ public final class AccessControl {
     public void verify(AuthContext call, RequestSignature signature, byte[] body) {
         if (call.principal().client() != null && !signature.covers(call, body)) {
             authenticated.remove(call);
-            call.principal(new Principal(null, prefers(), ""));
+            call.principal(call.principal().withClient(null, ""));
             if (!prefers()) {
                 throw audited(signature.rejection(), call);
             }
@@ -157,7 +167,7 @@ public final class AccessControl {
     /** Rejects the request with 401, 403 or 429 if the client may not make it. */
     public void authorize(AuthContext call, Permission permission) {
         if (access != null && prefers() && !call.principal().satisfies(permission, call.uri())) {
-            tokenless.increment();
+            call.principal().onUnenforced().run();
         }
         try {
             call.principal().check(permission, call.uri());
@@ -169,17 +179,6 @@ public final class AccessControl {
             }
         } catch (Problem.Rejection rejection) {
             throw audited(rejection, call);
-        }
-    }
-
-    /**
-     * Counts a request that is served only because tokens are not enforced yet. For handlers that check the roles
-     * themselves; {@link #authorize} has already counted requests without a token.
-     */
-    public void countIfInsufficient(AuthContext call, Predicate<Client> sufficient) {
-        Client client = call.principal().client();
-        if (client != null && prefers() && !sufficient.test(client)) {
-            tokenless.increment();
         }
     }
 
@@ -256,10 +255,10 @@ public final class AccessControl {
 
     private static void recheck(AuthContext call, AccessList now) {
         Client before = call.principal().client();
-        call.principal(new Principal(
-                before == null ? null : now.lookUp(before),
-                call.principal().unrestricted(),
-                "the token was revoked while the request was waiting"));
+        call.principal(call.principal()
+                .withClient(
+                        before == null ? null : now.lookUp(before),
+                        "the token was revoked while the request was waiting"));
         try {
             call.principal().check(call.permission(), call.uri());
         } catch (Problem.Rejection rejection) {

@@ -12,9 +12,19 @@ import org.jspecify.annotations.Nullable;
  * @param client null if no valid token was presented
  * @param unrestricted whether the caller has full access, because tokens are not enforced
  * @param authError why authentication failed, for the error message
+ * @param onUnenforced runs when a check passes only because tokens are not enforced
  */
-public record Principal(@Nullable Client client, boolean unrestricted, String authError) {
+public record Principal(@Nullable Client client, boolean unrestricted, String authError, Runnable onUnenforced) {
     public static final Principal UNRESTRICTED = new Principal(null, true, "");
+
+    Principal(@Nullable Client client, boolean unrestricted, String authError) {
+        this(client, unrestricted, authError, () -> {});
+    }
+
+    /** Returns the principal of the same request after it was authenticated again. */
+    Principal withClient(@Nullable Client other, String otherAuthError) {
+        return new Principal(other, unrestricted, otherAuthError, onUnenforced);
+    }
 
     /** Whether the caller is unauthenticated, in which case the server spends few resources on the request. */
     public boolean isUnauthenticated() {
@@ -30,6 +40,7 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
         return unrestricted || (client != null && client.maySomewhere(ClientRole.BROWSE));
     }
 
+    /** For filtering what the caller sees. Use {@link #admits} if a missing role rejects the request. */
     public boolean may(ClientRole role, String queue) {
         return unrestricted || (client != null && client.may(role, queue));
     }
@@ -39,9 +50,22 @@ public record Principal(@Nullable Client client, boolean unrestricted, String au
         return unrestricted || (client != null && client.mayEverywhere(role));
     }
 
+    /** Whether a request that needs one of these roles for the queue is served. */
+    public boolean admits(String queue, ClientRole... sufficient) {
+        for (ClientRole role : sufficient) {
+            if (client != null && client.may(role, queue)) {
+                return true;
+            }
+        }
+        if (unrestricted) {
+            onUnenforced.run();
+        }
+        return unrestricted;
+    }
+
     /** Rejects the request with 403 if the caller lacks this role for the queue. */
     public void check(ClientRole role, String queue) {
-        if (!may(role, queue)) {
+        if (!admits(queue, role)) {
             throw forbidden(role, "queue " + Uri.abbreviate(queue));
         }
     }

@@ -1,11 +1,13 @@
 package io.raftqueue.internal.http.routes;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.remote.ClientPermissions;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.server.ClientService;
@@ -54,8 +56,7 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         List<String> adminActions = CommandChecks.adminCommands(request);
         String peerPort = envelope.version() == ClientRequest.VERSION_1 ? null : Integer.toString(call.peerPort());
         var endWait = new CompletableFuture<Void>();
-        CompletableFuture<byte[]> response =
-                service.respond(envelope, (role, queue) -> call.principal().may(role, queue), endWait);
+        CompletableFuture<byte[]> response = service.respond(envelope, new CallPermissions(call), endWait);
         if (longPoll) {
             Runnable end = () -> endWait.complete(null);
             call.onDisconnect(true, end);
@@ -76,5 +77,18 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
 
     private static boolean isCancelled(Throwable failure) {
         return failure instanceof CancellationException || failure.getCause() instanceof CancellationException;
+    }
+
+    /** Asks for the principal each time, because it is replaced when the access file changes. */
+    private record CallPermissions(Call call) implements ClientPermissions {
+        @Override
+        public boolean allows(ClientRole role, String queue) {
+            return call.principal().may(role, queue);
+        }
+
+        @Override
+        public boolean admits(String queue, ClientRole... sufficient) {
+            return call.principal().admits(queue, sufficient);
+        }
     }
 }

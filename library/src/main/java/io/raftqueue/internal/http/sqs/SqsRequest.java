@@ -43,10 +43,7 @@ record SqsRequest(
         call.action(action.wireName + " " + queue);
         if (action.role != null) {
             require(action.role, queue);
-        } else if (maySee(queue)) {
-            accessControl.countIfInsufficient(
-                    call, client -> Stream.of(ClientRole.values()).anyMatch(role -> client.may(role, queue)));
-        } else {
+        } else if (!call.principal().admits(queue, ClientRole.values())) {
             throw accessControl.audited(
                     call.principal().forbidden(ClientRole.BROWSE, "queue " + Uri.abbreviate(queue)), call);
         }
@@ -65,7 +62,6 @@ record SqsRequest(
     }
 
     void check(ClientRole role, String queue) {
-        accessControl.countIfInsufficient(call, client -> client.may(role, queue));
         try {
             call.principal().check(role, queue);
         } catch (Problem.Rejection rejection) {

@@ -189,7 +189,7 @@ public final class ClientService {
                                 .map(ReplicatedQueueStats::name)
                                 .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
                                 .toList(),
-                        permissions));
+                        permissions::allows)); // a missing role shortens the list, but never rejects the request
     }
 
     private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {
