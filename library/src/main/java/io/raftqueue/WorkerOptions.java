@@ -98,62 +98,22 @@ public record WorkerOptions(
 
     /** Returns a copy with the given {@code maxRun}. */
     public WorkerOptions maxRun(Duration time) {
-        return new WorkerOptions(
-                concurrency,
-                time,
-                drain,
-                executor,
-                onFailure,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                backoff);
+        return with(copy -> copy.maxRun = time);
     }
 
     /** Returns a copy with the given {@code drain} timeout. */
     public WorkerOptions drain(Duration time) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                time,
-                executor,
-                onFailure,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                backoff);
+        return with(copy -> copy.drain = time);
     }
 
     /** Returns a copy with the given executor. */
     public WorkerOptions executor(Executor other) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                drain,
-                other,
-                onFailure,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                backoff);
+        return with(copy -> copy.executor = other);
     }
 
     /** Returns a copy with a callback for handler exceptions, for example to count or report them. */
     public WorkerOptions onFailure(Consumer<HandlerFailure> listener) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                drain,
-                executor,
-                listener,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                backoff);
+        return with(copy -> copy.onFailure = listener);
     }
 
     /**
@@ -174,17 +134,7 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions prefetch(int messages) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                drain,
-                executor,
-                onFailure,
-                messages,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                backoff);
+        return with(copy -> copy.prefetch = messages);
     }
 
     /**
@@ -195,8 +145,7 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions virtualThreads(boolean enabled) {
-        return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, prefetch, enabled, interruptAtMaxRun, name, backoff);
+        return with(copy -> copy.virtualThreads = enabled);
     }
 
     /**
@@ -206,8 +155,7 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions interruptAtMaxRun(boolean enabled) {
-        return new WorkerOptions(
-                concurrency, maxRun, drain, executor, onFailure, prefetch, virtualThreads, enabled, name, backoff);
+        return with(copy -> copy.interruptAtMaxRun = enabled);
     }
 
     /**
@@ -219,17 +167,7 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions name(String consumer) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                drain,
-                executor,
-                onFailure,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                consumer,
-                backoff);
+        return with(copy -> copy.name = consumer);
     }
 
     /**
@@ -239,16 +177,39 @@ public record WorkerOptions(
      * @since 0.3.0
      */
     public WorkerOptions backoff(Backoff policy) {
-        return new WorkerOptions(
-                concurrency,
-                maxRun,
-                drain,
-                executor,
-                onFailure,
-                prefetch,
-                virtualThreads,
-                interruptAtMaxRun,
-                name,
-                policy);
+        return with(copy -> copy.backoff = policy);
+    }
+
+    private WorkerOptions with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return copy.options();
+    }
+
+    /** A mutable copy, used to change one option. */
+    private final class Copy {
+        private Duration maxRun = WorkerOptions.this.maxRun;
+        private Duration drain = WorkerOptions.this.drain;
+        private @Nullable Executor executor = WorkerOptions.this.executor;
+        private @Nullable Consumer<HandlerFailure> onFailure = WorkerOptions.this.onFailure;
+        private int prefetch = WorkerOptions.this.prefetch;
+        private boolean virtualThreads = WorkerOptions.this.virtualThreads;
+        private boolean interruptAtMaxRun = WorkerOptions.this.interruptAtMaxRun;
+        private @Nullable String name = WorkerOptions.this.name;
+        private @Nullable Backoff backoff = WorkerOptions.this.backoff;
+
+        WorkerOptions options() {
+            return new WorkerOptions(
+                    concurrency,
+                    maxRun,
+                    drain,
+                    executor,
+                    onFailure,
+                    prefetch,
+                    virtualThreads,
+                    interruptAtMaxRun,
+                    name,
+                    backoff);
+        }
     }
 }

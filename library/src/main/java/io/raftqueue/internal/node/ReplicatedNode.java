@@ -651,7 +651,18 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")
                         + " is larger than the " + settings(queue).maxMessageBytes() + " bytes that queue " + queue
                         + " accepts (its setting maxMessageBytes); send a reference, or raise the limit");
-            default ->
+            case NO_SUCH_QUEUE,
+                    LEASED,
+                    NO_SUCH_SESSION,
+                    REQUEST_OVER,
+                    PASSED_OVER,
+                    QUEUE_REQUIRED,
+                    QUEUE_EXISTS,
+                    FIFO_FIXED,
+                    TOO_MANY_LABELS,
+                    NO_DEAD_LETTER_QUEUE,
+                    DEAD_LETTER_KIND,
+                    DEAD_LETTER_CYCLE ->
                 throw new IllegalStateException(
                         "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
         };
