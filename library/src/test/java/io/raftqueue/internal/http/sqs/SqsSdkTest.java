@@ -405,6 +405,20 @@ class SqsSdkTest {
     }
 
     @Test
+    void lateDeleteCountsExceptAfterTheLastReceive() {
+        String dead = create(name + "-dead", Map.of());
+        String url = create(name, Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(dead, 2)));
+        send(url, "first");
+        delete(url, one(url));
+        send(url, "second");
+        assertThat(one(url).body()).isEqualTo("second");
+
+        delete(url, one(url));
+
+        assertThat(one(dead).body()).isEqualTo("second");
+    }
+
+    @Test
     void identityAndReceiveCountSurviveTwoRedrivesWithoutVisibilityTimeout() {
         String last = create(name + "-last", Map.of());
         String middle = create(name + "-middle", Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(last, 1)));
