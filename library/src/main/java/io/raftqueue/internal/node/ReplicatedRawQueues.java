@@ -58,6 +58,11 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     @Override
+    public int maxMessageBytes() {
+        return node.options.maxMessageBytes();
+    }
+
+    @Override
     public CompletableFuture<Void> readBarrier() {
         return node.backend.readBarrier(deadline());
     }

@@ -22,6 +22,9 @@ public interface RawQueues {
     /** Whether all members support the commands behind these methods. */
     boolean isSupported();
 
+    /** Returns this node's limit on a payload, which applies in addition to that of a queue. */
+    int maxMessageBytes();
+
     /** Completes when everything acknowledged anywhere before this call shows in {@link #stats}. */
     CompletableFuture<Void> readBarrier();
 

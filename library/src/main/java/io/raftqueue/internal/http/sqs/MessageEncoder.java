@@ -31,8 +31,11 @@ final class MessageEncoder {
 
     private final ReplicatedQueueStats queue;
     private final boolean fifo;
+    private final int maxPayloadBytes;
 
-    MessageEncoder(ReplicatedQueueStats queue) {
+    /** @param maxPayloadBytes the node's limit, which may be below the queue's */
+    MessageEncoder(ReplicatedQueueStats queue, int maxPayloadBytes) {
+        this.maxPayloadBytes = maxPayloadBytes;
         this.queue = queue;
         this.fifo = QueueAttribute.isFifo(queue);
     }
@@ -63,7 +66,7 @@ final class MessageEncoder {
         String contentType =
                 JSON_START.indexOf(payload[0]) >= 0 && Json.isJson(payload) ? Response.JSON : Response.TEXT;
         var body = new MessageBody(payload, contentType, headers, System.currentTimeMillis(), key);
-        checkMetadata(body);
+        checkNodeLimits(body);
         return new Encoded(
                 new OutgoingMessage(body, delayMillis(entry), -1),
                 new Struct()
@@ -166,9 +169,12 @@ final class MessageEncoder {
         return millis;
     }
 
-    /** The node checks this too, but would fail the whole batch. */
-    private static void checkMetadata(MessageBody body) {
-        if (body.metadataLength() > MessageBody.MAX_METADATA_LENGTH) {
+    /** The node checks these too, but would fail the whole batch. */
+    private void checkNodeLimits(MessageBody body) {
+        if (body.size() > maxPayloadBytes) {
+            throw invalid("the body has " + body.size() + " bytes, more than the node's limit of " + maxPayloadBytes
+                    + " (maxMessageBytes)");
+        } else if (body.metadataLength() > MessageBody.MAX_METADATA_LENGTH) {
             throw invalid("the attributes take " + body.metadataLength() + " characters, more than the limit of "
                     + MessageBody.MAX_METADATA_LENGTH);
         }

@@ -16,7 +16,7 @@ final class SendActions {
 
     static CompletableFuture<Response> send(SqsRequest request) {
         return request.withQueue(request.queue(), queue -> {
-            Encoded encoded = new MessageEncoder(queue).encode(request.parameters());
+            Encoded encoded = encoder(request, queue).encode(request.parameters());
             return request.respond(
                     request.queues().send(queue.name(), List.of(encoded.message()), invocationId(request.call())),
                     ids -> result(queue, encoded, ids.get(0)));
@@ -32,7 +32,7 @@ final class SendActions {
                 throw SqsError.BATCH_TOO_LONG.exception("the messages have " + bytes
                         + " bytes together, more than the limit of " + MessageEncoder.MAX_BYTES);
             }
-            List<Batch.Entry<Encoded>> valid = batch.parse(new MessageEncoder(queue)::encode);
+            List<Batch.Entry<Encoded>> valid = batch.parse(encoder(request, queue)::encode);
             if (valid.isEmpty()) {
                 return CompletableFuture.completedFuture(request.response(batch.result()));
             }
@@ -44,6 +44,10 @@ final class SendActions {
                 return batch.result();
             });
         });
+    }
+
+    private static MessageEncoder encoder(SqsRequest request, ReplicatedQueueStats queue) {
+        return new MessageEncoder(queue, request.queues().maxMessageBytes());
     }
 
     private static Struct result(ReplicatedQueueStats queue, Encoded encoded, long id) {

@@ -140,7 +140,7 @@ public final class SqsFuzzTargets {
     }
 
     private static FuzzTarget requests(Function<byte[], Struct> reader, String... seeds) {
-        var encoder = new MessageEncoder(emptyQueue());
+        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES);
         return target(
                 input -> {
                     Struct request = reader.apply(input);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.http.RawHttp.RawResponse;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -111,6 +112,31 @@ class SqsWireTest {
         assertThat(xpath(sent, "//BatchResultErrorEntry[Id='a' and SenderFault='true']/Code"))
                 .isEqualTo("MissingParameter");
         assertThat(xpath(query("Action=ReceiveMessage"), "//Body")).isEqualTo("first");
+    }
+
+    @Test
+    void entryAboveTheLimitOfTheNodeFailsAlone() throws Exception {
+        try (var small = new SingleNodeFixture(); // its maxMessageBytes is 1,000
+                HttpAdapter http =
+                        HttpAdapter.builder(small.node).address("localhost:0").start()) {
+            String request = "POST " + path + " HTTP/1.1";
+            RawHttp.once(
+                    http.address(), request, List.of(FORM), ("Action=CreateQueue&QueueName=" + name).getBytes(UTF_8));
+            String form = "Action=SendMessageBatch&E.1.Id=fits&E.1.MessageBody=" + "x".repeat(1_000)
+                    + "&E.2.Id=large&E.2.MessageBody=" + "%C3%A9".repeat(501);
+
+            RawResponse sent = RawHttp.once(
+                    http.address(),
+                    request,
+                    List.of(FORM),
+                    form.replace("E.", "SendMessageBatchRequestEntry.").getBytes(UTF_8));
+
+            assertThat(sent.status()).as(sent.text()).isEqualTo(200);
+            assertThat(xpath(sent, "//SendMessageBatchResultEntry/Id")).isEqualTo("fits");
+            assertThat(xpath(sent, "//BatchResultErrorEntry[Id='large' and Code='InvalidParameterValue']/Message"))
+                    .contains("1002 bytes", "maxMessageBytes");
+            assertThat(small.node.queueStats(name).sent()).isEqualTo(1);
+        }
     }
 
     @ParameterizedTest
