@@ -38,6 +38,14 @@ public sealed interface Command
         return this;
     }
 
+    /**
+     * Whether no command may follow this one in its batch, because it can end a lease that the same batch began. A
+     * delivery is identified by its message and log entry, so a second lease of that message would get the same receipt.
+     */
+    default boolean endsBatch() {
+        return false;
+    }
+
     /** Whether only a node itself may submit the command. */
     default boolean isInternal() {
         return false;

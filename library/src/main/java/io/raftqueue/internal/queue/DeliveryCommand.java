@@ -107,6 +107,11 @@ public sealed interface DeliveryCommand extends Command {
             }
         }
 
+        @Override
+        public boolean endsBatch() {
+            return leaseMillis == INSTANT;
+        }
+
         private boolean hasOptions() {
             return consumer != null || multiRun || epochMillis > 0 || leaseMillis == INSTANT;
         }
@@ -433,6 +438,11 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public CommandTag tag() {
             return CommandTag.MAKE_READY;
+        }
+
+        @Override
+        public boolean endsBatch() {
+            return true;
         }
 
         @Override

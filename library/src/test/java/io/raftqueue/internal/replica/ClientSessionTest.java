@@ -11,6 +11,7 @@ import io.raftqueue.StorageFullException;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.net.PeerMessage.Forward;
+import io.raftqueue.internal.queue.ClientCommand;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -95,6 +96,26 @@ class ClientSessionTest {
 
     private static Throwable failure(CompletableFuture<?> call) {
         return call.handle((r, e) -> e).join();
+    }
+
+    /** A receipt names a message and a log entry, so an entry that leased it twice would give out one receipt twice. */
+    @Test
+    void noBatchCanLeaseAMessageTwice() {
+        node.receiveFromLeader(core, new AppendRequest(1, 0, 0, 1, 0, List.of(IsolatedCore.configuration(1, true))));
+        Command lease = new DeliveryCommand.Lease("q", 1, 0, 0, 7);
+        Command instant = new DeliveryCommand.Lease("q", 1, 0, DeliveryCommand.Lease.INSTANT, 7);
+        Command makeReady = new ClientCommand(1, 1, 0, new DeliveryCommand.MakeReady("q", 1));
+        for (Command command : List.of(lease, instant, lease, makeReady, lease, lease)) {
+            submit(command, new CompletableFuture<>(), SECOND);
+        }
+
+        session.pump(0);
+        session.pump(100 * MILLI);
+        session.pump(200 * MILLI);
+
+        assertThat(forwarded)
+                .extracting(CommandBatch::commands)
+                .containsExactly(List.of(lease, instant), List.of(lease, makeReady), List.of(lease, lease));
     }
 
     @Test

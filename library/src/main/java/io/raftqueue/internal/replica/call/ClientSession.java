@@ -68,6 +68,9 @@ public final class ClientSession {
 
         private final boolean stores;
 
+        /** See {@link Command#endsBatch}. */
+        private final boolean endsBatch;
+
         /** The format level of the command. */
         final int level;
 
@@ -120,6 +123,7 @@ public final class ClientSession {
                     since);
             this.command = command;
             this.stores = command.bodies() > 0;
+            this.endsBatch = command.unwrap().endsBatch();
             this.level = command.level();
             this.namesLeases = VersionGate.namesLeases(command);
         }
@@ -285,6 +289,9 @@ public final class ClientSession {
             } else if (call.begin()) {
                 packed.add(call);
                 bytes += call.size;
+                if (call.endsBatch) {
+                    break;
+                }
             }
         }
         return packed.isEmpty()
