@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * may be lost.
  */
 final class DeliveryRules {
-    /** The maximum number of expired messages that one entry removes from queue heads to reach deliverable ones. */
-    private static final int MAX_EXPIRED_HEADS = 10_000;
+    /** The maximum number of messages that one entry removes from queue heads to reach deliverable ones. */
+    private static final int MAX_REMOVED_HEADS = 10_000;
 
     /**
      * Once all queues together hold this many dead letters, untracked messages are dropped on expiry even if their
@@ -42,8 +42,8 @@ final class DeliveryRules {
     /** The number of messages that {@link #processDue} has changed; a run dropped together counts as one. */
     private int processed;
 
-    /** The number of expired messages that {@link #mayDeliver} has removed from queue heads. */
-    private int expiredHeads;
+    /** The number of messages that {@link #mayDeliver} has removed from queue heads. */
+    private int removedHeads;
 
     /**
      * @param index the index of the entry
@@ -109,25 +109,39 @@ final class DeliveryRules {
 
     /**
      * Whether the queue may deliver messages now. First expires messages at its head that {@link #processDue} did not
-     * reach or that have been returned since.
+     * reach or that have been returned since, and dead-letters those that have no delivery left.
      */
     private boolean mayDeliver(QueueData queue) {
         if (queue.setting(Setting.PAUSED) == 1) {
             return false;
         }
-        while (queue.nextDue() <= time && queue.hasExpiredHead(time)) {
-            if (expiredHeads == MAX_EXPIRED_HEADS) {
+        while (true) {
+            boolean expired = queue.nextDue() <= time && queue.hasExpiredHead(time);
+            if (!expired && !hasExhaustedHead(queue)) {
+                return true;
+            } else if (removedHeads == MAX_REMOVED_HEADS) {
                 return false;
             }
-            expiredHeads++;
+            removedHeads++;
             TrackedMessage head = queue.trackedHead();
             if (head == null) {
                 expireRange(queue, 1);
-            } else {
+            } else if (expired) {
                 expire(queue, head);
+            } else {
+                deadLetter(queue, head, StoredState.FAILED);
             }
         }
-        return true;
+    }
+
+    /** Other queues keep the released rule: a message that is ready gets a delivery, even if the limit was lowered. */
+    private static boolean hasExhaustedHead(QueueData queue) {
+        TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead() : null;
+        return head != null && exceededMaxDeliveries(queue, head);
+    }
+
+    private static boolean hasDeadLetterQueue(QueueData queue) {
+        return queue.settings().deadLetterQueue() != null;
     }
 
     Result take(QueueData queue, Command.Take take, BatchContext batch) {
@@ -148,8 +162,21 @@ final class DeliveryRules {
                 ending.addAll(messages);
             }
         });
-        ending.forEach(message -> endLeaseOrDelay(queue, message)); // only now, or they would be leased again
+        ending.forEach(message -> endInstantLease(queue, message)); // only now, or they would be leased again
         return parts.isEmpty() ? emptyLease(queue.uid()) : Result.Runs.of(parts);
+    }
+
+    /**
+     * The consumer has had no time to acknowledge, so the last delivery must not move the message to the dead-letter queue
+     * yet. As in SQS, the next attempt to deliver it does.
+     */
+    private void endInstantLease(QueueData queue, TrackedMessage message) {
+        if (hasDeadLetterQueue(queue)) {
+            countFailure(queue, message);
+            makeReady(queue, message);
+        } else {
+            endLeaseOrDelay(queue, message);
+        }
     }
 
     private static int freeLeases(QueueData queue) {

@@ -606,7 +606,7 @@ final class ReferenceModel {
         }
         if (extend.exact() && extend.leaseMillis() == 0) {
             if (leased) {
-                endNow(queue, message);
+                endNow(queue, message, true);
             }
             return true;
         }
@@ -620,9 +620,9 @@ final class ReferenceModel {
     }
 
     /** Lets a lease expire now. */
-    private void endNow(ModelQueue queue, Message message) {
+    private void endNow(ModelQueue queue, Message message, boolean mayDeadLetter) {
         queue.failed++;
-        end(queue, message, true);
+        end(queue, message, mayDeadLetter);
         if (message.state == StoredState.READY && hasExpired(message)) {
             expire(queue, message);
         }
@@ -1114,11 +1114,17 @@ final class ReferenceModel {
         return message.expires > 0 && message.expires <= time && bug != InjectedBug.EXPIRED_MESSAGE_DELIVERED;
     }
 
-    private void expireHead(ModelQueue queue) {
-        while (queue.setting(Setting.PAUSED) == 0
-                && !queue.ready().isEmpty()
-                && hasExpired(queue.ready().get(0))) {
-            expire(queue, queue.ready().get(0));
+    private void removeUndeliverableHeads(ModelQueue queue) {
+        long maxDeliveries = queue.setting(Setting.MAX_DELIVERIES);
+        while (queue.setting(Setting.PAUSED) == 0 && !queue.ready().isEmpty()) {
+            Message head = queue.ready().get(0);
+            if (hasExpired(head)) {
+                expire(queue, head);
+            } else if (queue.deadLetterQueue != null && maxDeliveries > 0 && head.deliveries >= maxDeliveries) {
+                deadLetter(queue, head, StoredState.FAILED);
+            } else {
+                return;
+            }
         }
     }
 
@@ -1130,7 +1136,7 @@ final class ReferenceModel {
         long bytesLeft = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
         int deliveries = 0;
         do {
-            expireHead(queue);
+            removeUndeliverableHeads(queue);
             List<Message> run = head(queue, (int) messagesLeft, bytesLeft);
             bytesLeft -=
                     run.stream().mapToLong(message -> message.content.size()).sum();
@@ -1189,7 +1195,7 @@ final class ReferenceModel {
                             lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt);
                 });
         if (millis == 0) {
-            all.forEach(message -> endNow(queue, message));
+            all.forEach(message -> endNow(queue, message, queue.deadLetterQueue == null));
         }
         return parts.isEmpty() ? new Result.Leased(queue.uid, 0, 0, 0, 0, 0, 0, 0) : Result.Runs.of(parts);
     }

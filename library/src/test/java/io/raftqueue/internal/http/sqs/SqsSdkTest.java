@@ -405,17 +405,18 @@ class SqsSdkTest {
     }
 
     @Test
-    void lateDeleteCountsExceptAfterTheLastReceive() {
+    void deleteCountsAfterTheLastReceiveWithoutVisibilityTimeout() {
         String dead = create(name + "-dead", Map.of());
-        String url = create(name, Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(dead, 2)));
-        send(url, "first");
+        String url = create(name, Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(dead, 1)));
+        send(url, "processed");
         delete(url, one(url));
-        send(url, "second");
-        assertThat(one(url).body()).isEqualTo("second");
+        send(url, "failed");
+        assertThat(one(url).body()).isEqualTo("failed");
+        send(url, "next");
 
-        delete(url, one(url));
+        assertThat(one(url).body()).isEqualTo("next");
 
-        assertThat(one(dead).body()).isEqualTo("second");
+        assertThat(one(dead).body()).isEqualTo("failed");
     }
 
     @Test
@@ -425,7 +426,11 @@ class SqsSdkTest {
         String url = create(name, Map.of("VisibilityTimeout", "0", "RedrivePolicy", redriveTo(middle, 2)));
         String id = send(url, "m").messageId();
 
-        List<Message> deliveries = List.of(one(url), one(url), one(middle), one(last));
+        List<Message> deliveries = new ArrayList<>(List.of(one(url), one(url)));
+        assertThat(receive(url, 0)).isEmpty(); // moves it
+        deliveries.add(one(middle));
+        assertThat(receive(middle, 0)).isEmpty();
+        deliveries.add(one(last));
 
         assertThat(deliveries).extracting(Message::messageId).containsOnly(id);
         assertThat(deliveries)
