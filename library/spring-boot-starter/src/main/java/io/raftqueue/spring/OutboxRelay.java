@@ -157,18 +157,25 @@ final class OutboxRelay {
             for (OutboxRow row : table.claim(batchSize, excluded)) {
                 byQueue.computeIfAbsent(row.queue(), queue -> new ArrayList<>()).add(row);
             }
-            for (List<OutboxRow> rows : byQueue.values()) {
-                if (!clusterUnreachable && !abandoned) {
-                    relay(rows);
-                }
+            if (abandoned) {
+                return false;
             }
+            // All sends start before the first is awaited, so that the queues share a round trip.
+            Map<String, CompletableFuture<?>> sends = new HashMap<>();
+            byQueue.forEach((queue, rows) -> sends.put(queue, send(rows)));
+            byQueue.forEach((queue, rows) -> settle(rows, Objects.requireNonNull(sends.get(queue))));
             return !byQueue.isEmpty();
         }
 
         /** Sends rows of one queue in order. Returns false if some remain, which later rows must not overtake. */
         private boolean relay(List<OutboxRow> rows) {
+            return !clusterUnreachable && !abandoned && settle(rows, send(rows));
+        }
+
+        /** Waits for the send of these rows, and deletes, parks or keeps them. Returns false if some remain. */
+        private boolean settle(List<OutboxRow> rows, CompletableFuture<?> sent) {
             OutboxRow first = rows.get(0);
-            Throwable failure = send(rows);
+            Throwable failure = await(sent);
             if (failure == null) {
                 table.delete(rows);
                 return true;
@@ -186,24 +193,31 @@ final class OutboxRelay {
                 table.park(first, failure.toString());
                 return true;
             }
-            clusterUnreachable = failure instanceof NoLeaderException || failure instanceof OutcomeUnknownException;
+            clusterUnreachable |= failure instanceof NoLeaderException || failure instanceof OutcomeUnknownException;
             skippedSince.put(first.queue(), System.nanoTime());
             warn("the outbox rows for queue " + first.queue() + " were not sent, and will be retried", failure);
             return false;
         }
 
-        /** Returns the failure, or null if the rows are stored. */
-        private @Nullable Throwable send(List<OutboxRow> rows) {
+        private CompletableFuture<?> send(List<OutboxRow> rows) {
             try {
                 Map<Long, SendOptions> options = new HashMap<>();
                 rows.forEach(row -> options.put(row.seq(), row.sendOptions()));
-                CompletableFuture<List<Long>> sent = provider.queue(rows.get(0).queue(), PayloadCodec.raw())
+                return provider.queue(rows.get(0).queue(), PayloadCodec.raw())
                         .sendAllAsync(
                                 rows.stream().map(OutboxRow::message).toList(),
                                 message -> Objects.requireNonNull(options.get(message.id())));
+            } catch (RuntimeException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        }
+
+        /** Returns the failure, or null if the rows are stored. */
+        private @Nullable Throwable await(CompletableFuture<?> sent) {
+            try {
                 while (true) {
                     try {
-                        sent.get(CHECK_MILLIS, TimeUnit.MILLISECONDS);
+                        sent.get(abandoned ? 0 : CHECK_MILLIS, TimeUnit.MILLISECONDS);
                         return null;
                     } catch (TimeoutException e) {
                         if (abandoned) {

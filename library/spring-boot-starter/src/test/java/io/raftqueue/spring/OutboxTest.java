@@ -9,20 +9,26 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftqueue.CodecException;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
+import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -419,6 +425,36 @@ class OutboxTest {
         for (int i = 0; i < 8; i++) {
             assertThat(queue("small").take()).isEqualTo("m" + i);
         }
+    }
+
+    /** Otherwise a backlog that is spread over many queues takes a round trip for each row. */
+    @Test
+    void theQueuesOfABatchAreSentTogetherAndSettledSeparately() {
+        RaftQueue<String> other = queue("other");
+        other.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        var response = new CompletableFuture<List<Long>>();
+        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
+        table.prepare(true);
+        for (String queue : List.of("silent", "other")) {
+            table.insert(queue, new EncodedPayload(new byte[] {'x'}, "text/plain"), NONE.key(queue));
+        }
+        RaftQueue<?> silent = stub(RaftQueue.class, (proxy, method, arguments) -> response);
+        QueueProvider provider = stub(
+                QueueProvider.class,
+                (proxy, method, arguments) -> arguments[0].equals("silent") ? silent : method.invoke(node, arguments));
+        var relay = new OutboxRelay(table, provider, new QueueConfigurer(node, Map.of()), 100, Duration.ofHours(1));
+        applications.closeLater(relay::stop);
+        relay.start();
+
+        await().until(() -> other.size() == 1);
+        response.completeExceptionally(new OutcomeUnknownException("no response"));
+        await().until(() -> rows("queue = 'other'") == 0);
+        assertThat(rows("queue = 'silent' AND error IS NULL")).isEqualTo(1);
+        assertThat(other.size()).isEqualTo(1);
+    }
+
+    private static <T> T stub(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
     @Test
