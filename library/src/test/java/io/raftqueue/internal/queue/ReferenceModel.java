@@ -622,6 +622,7 @@ final class ReferenceModel {
     /** Lets a lease expire now. */
     private void endNow(ModelQueue queue, Message message, boolean mayDeadLetter) {
         queue.failed++;
+        message.lostName |= !mayDeadLetter && message.name != null && isExhausted(queue, message);
         end(queue, message, mayDeadLetter);
         if (message.state == StoredState.READY && hasExpired(message)) {
             expire(queue, message);
@@ -1114,13 +1115,17 @@ final class ReferenceModel {
         return message.expires > 0 && message.expires <= time && bug != InjectedBug.EXPIRED_MESSAGE_DELIVERED;
     }
 
-    private void removeUndeliverableHeads(ModelQueue queue) {
+    private static boolean isExhausted(ModelQueue queue, Message message) {
         long maxDeliveries = queue.setting(Setting.MAX_DELIVERIES);
+        return maxDeliveries > 0 && message.deliveries >= maxDeliveries;
+    }
+
+    private void removeUndeliverableHeads(ModelQueue queue) {
         while (queue.setting(Setting.PAUSED) == 0 && !queue.ready().isEmpty()) {
             Message head = queue.ready().get(0);
             if (hasExpired(head)) {
                 expire(queue, head);
-            } else if (queue.deadLetterQueue != null && maxDeliveries > 0 && head.deliveries >= maxDeliveries) {
+            } else if (queue.deadLetterQueue != null && head.name == null && isExhausted(queue, head)) {
                 deadLetter(queue, head, StoredState.FAILED);
             } else {
                 return;
