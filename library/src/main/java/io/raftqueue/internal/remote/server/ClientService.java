@@ -177,19 +177,26 @@ public final class ClientService {
                 refused.put(i + 1, ClientFailure.of(rejection));
             }
         }
+        return respondWithStats(queues, refused, permissions);
+    }
+
+    private CompletableFuture<ProtocolResponse> respondWithStats(
+            List<String> queues, Map<Integer, ClientFailure> refused, ClientPermissions permissions) {
         boolean receives = queues.stream().anyMatch(queue -> permissions.allows(ClientRole.RECEIVE, queue));
         return backend.readBarrier(deadline())
                 .thenApply(upToDate -> responses.statsAndStatus(queues, refused, receives));
     }
 
     private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
+        // A missing role shortens the list, but never rejects the request.
         return backend.readBarrier(deadline())
-                .thenCompose(upToDate -> getStats(
+                .thenCompose(upToDate -> respondWithStats(
                         backend.allQueueStats().stream()
                                 .map(ReplicatedQueueStats::name)
                                 .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
                                 .toList(),
-                        permissions::allows)); // a missing role shortens the list, but never rejects the request
+                        Map.of(),
+                        permissions));
     }
 
     private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {
