@@ -7,10 +7,14 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Explains missing and late messages by takes that were interrupted. It is unknown whether an interrupted take removed
@@ -23,7 +27,8 @@ import java.util.stream.Collectors;
  * <p>A caller that abandoned its take and was told that nothing was removed loses no message. A message taken on its
  * behalf goes to another caller or back to its old position, so it may be delivered late and is invisible in the
  * meantime. If the caller's process is killed before that confirmation, the message may be lost with it, and the take
- * counts as interrupted.
+ * counts as interrupted. Once requeued, the message is the head again, so an interrupted take may remove it although
+ * later messages were delivered in the meantime.
  */
 public final class InterruptedTakes {
     /** Time within which even a busy machine requeues a message taken for an abandoned call. */
@@ -123,20 +128,22 @@ public final class InterruptedTakes {
             Interval take = taken.take();
             history.taken(taken.number(), removedBy.getOrDefault(taken.number(), take.from()), take.to());
         }
-        var lastEnd = new TreeMap<Long, Long>();
-        abandoned.stream()
-                .sorted(Comparator.comparingLong(Interval::from))
-                .forEach(i -> lastEnd.put(
-                        i.from(),
-                        Math.max(
-                                i.to(),
-                                lastEnd.isEmpty() ? i.to() : lastEnd.lastEntry().getValue())));
+        NavigableMap<Long, Long> requeuedBy = requeuedBy();
         for (Interval empty : empties) {
-            Map.Entry<Long, Long> before = lastEnd.floorEntry(empty.to());
-            if (before == null || before.getValue() < empty.from()) {
+            if (requeuedBy.floorEntry(empty.to()).getValue() < empty.from()) {
                 history.foundEmpty(empty.from(), empty.to());
             }
         }
+    }
+
+    /** The floor entry of a time tells by when the abandoned takes started until then have requeued their messages. */
+    private NavigableMap<Long, Long> requeuedBy() {
+        var ends = new TreeMap<>(Map.of(Long.MIN_VALUE, Long.MIN_VALUE));
+        abandoned.stream()
+                .sorted(Comparator.comparingLong(Interval::from))
+                .forEach(take -> ends.put(
+                        take.from(), Math.max(take.to(), ends.lastEntry().getValue())));
+        return ends;
     }
 
     /** Maps each missing or late message to the interrupted or abandoned call that may have removed it. */
@@ -148,8 +155,10 @@ public final class InterruptedTakes {
         Set<Long> late = late();
         var windows = new TreeMap<Long, Interval>();
         sends.forEach((number, send) -> {
-            if ((alsoMissing && !takes.containsKey(number)) || late.contains(number)) {
-                windows.put(number, window(send, late));
+            if (late.contains(number)) {
+                windows.put(number, firstRemoval(send, late));
+            } else if (alsoMissing && !takes.containsKey(number)) {
+                windows.put(number, finalRemoval(send, late));
             }
         });
         var explained = new HashMap<Long, Long>();
@@ -198,26 +207,63 @@ public final class InterruptedTakes {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the interval in which the take that removed this message must have been called. */
-    private Interval window(Interval send, Set<Long> late) {
-        long from = send.from();
-        long to = Long.MAX_VALUE;
-        for (Map.Entry<Long, Interval> other : sends.entrySet()) {
-            Interval take = late.contains(other.getKey()) ? null : takes.get(other.getKey());
-            if (take != null && other.getValue().to() < send.from()) {
-                from = Math.max(from, take.from());
-            }
-            if (take != null && other.getValue().from() > send.to()) {
-                to = Math.min(to, take.to());
-            }
-        }
-        return new Interval(from - appendWindowNanos, to);
+    /** Returns the interval in which the first take that removed this message must have been called. */
+    private Interval firstRemoval(Interval send, Set<Long> late) {
+        long head = takesInOrder(other -> other.to() < send.from(), late)
+                .mapToLong(Interval::from)
+                .reduce(send.from(), Math::max);
+        return new Interval(head - appendWindowNanos, overtakenAt(send, Long.MIN_VALUE, late));
+    }
+
+    /** Like {@link #firstRemoval}, but extended for as long as abandoned takes may have held and requeued the message. */
+    private Interval finalRemoval(Interval send, Set<Long> late) {
+        NavigableMap<Long, Long> requeuedBy = requeuedBy();
+        Interval first = firstRemoval(send, late);
+        long to = first.to();
+        long previous;
+        do {
+            previous = to;
+            to = overtakenAt(send, requeuedBy.floorEntry(previous).getValue(), late);
+        } while (to > previous);
+        return new Interval(first.from(), to);
+    }
+
+    /** Returns when a take that was called after {@code since} first returned a later message than this one. */
+    private long overtakenAt(Interval send, long since, Set<Long> late) {
+        return takesInOrder(other -> other.from() > send.to(), late)
+                .filter(take -> take.from() > since)
+                .mapToLong(Interval::to)
+                .reduce(Long.MAX_VALUE, Math::min);
+    }
+
+    /** Returns the takes of the messages whose send matches and that were delivered in order. */
+    private Stream<Interval> takesInOrder(Predicate<Interval> sent, Set<Long> late) {
+        return sends.entrySet().stream()
+                .filter(send -> sent.test(send.getValue()) && !late.contains(send.getKey()))
+                .map(send -> takes.get(send.getKey()))
+                .filter(Objects::nonNull);
     }
 
     @Override
     public String toString() {
-        return ("%d acknowledged but not delivered, %d late; %d interrupted takes, each of which may explain one;"
-                        + " unexplained: %s")
-                .formatted(missing(), late().size(), count(), unexplained());
+        Set<Long> late = late();
+        List<Long> lost = unexplained();
+        String summary = ("%d acknowledged but not delivered, %d late; %d interrupted takes, each of which may explain"
+                        + " one; unexplained: %s")
+                .formatted(missing(), late.size(), count(), lost);
+        if (lost.isEmpty()) {
+            return summary;
+        }
+        Interval window = finalRemoval(sends.get(lost.get(0)), late);
+        return "%s; %d needs one that started between %d and %d ms, and they started at %s ms"
+                .formatted(
+                        summary,
+                        lost.get(0),
+                        TimeUnit.NANOSECONDS.toMillis(window.from()),
+                        TimeUnit.NANOSECONDS.toMillis(window.to()),
+                        interrupted.stream()
+                                .sorted()
+                                .map(TimeUnit.NANOSECONDS::toMillis)
+                                .toList());
     }
 }

@@ -111,6 +111,50 @@ class InterruptedTakesTest {
         assertThat(takes.explained()).containsExactly(Map.entry(20L, seconds(120)));
     }
 
+    /** Later messages are delivered while it is requeued, so the take that loses it may start after them. */
+    @Test
+    void interruptedTakeMayRemoveRequeuedMessage() {
+        history(50, 20);
+        takes.recordAbandoned(seconds(120), seconds(123));
+        takes.recordInterrupted(seconds(123));
+        assertThat(takes.explained()).containsExactly(Map.entry(20L, seconds(123)));
+    }
+
+    @Test
+    void messageMayBeRequeuedRepeatedlyBeforeItIsRemoved() {
+        history(50, 20);
+        takes.recordAbandoned(seconds(120), seconds(123));
+        takes.recordAbandoned(seconds(123), seconds(130));
+        takes.recordInterrupted(seconds(130));
+        assertThat(takes.unexplained()).isEmpty();
+    }
+
+    @Test
+    void messageOvertakenAfterItsRequeueIsLost() {
+        history(50, 20);
+        takes.recordAbandoned(seconds(120), seconds(123));
+        takes.recordInterrupted(seconds(126));
+        assertThat(takes.unexplained()).containsExactly(20L);
+    }
+
+    @Test
+    void messageOvertakenBeforeAnyTakeWasAbandonedIsLost() {
+        history(50, 20);
+        takes.recordAbandoned(seconds(122), seconds(125));
+        takes.recordInterrupted(seconds(125));
+        assertThat(takes.unexplained()).containsExactly(20L);
+    }
+
+    /** The history files of a CI run are often gone when someone reads its output. */
+    @Test
+    void lossIsReportedWithTheTimesThatProveIt() {
+        history(50, 20);
+        takes.recordInterrupted(seconds(122));
+        assertThat(takes.toString())
+                .contains("20 needs one that started between 114000 and 121000 ms")
+                .contains("they started at [122000] ms");
+    }
+
     /** A message taken for an abandoned call is invisible until it is requeued. */
     @Test
     void queueMayAppearEmptyDuringRequeue() {
