@@ -49,8 +49,10 @@ final class FinalChecks {
                 "the end of all client calls",
                 TIMEOUT,
                 () -> Stream.concat(
-                                Stream.of(clients), cluster.members().stream().map(NodeSlot::process))
-                        .filter(process -> process.out().stream().anyMatch(line -> line.startsWith("calls=")))
+                                Stream.of(clients),
+                                cluster.members().stream()
+                                        .filter(NodeSlot::isEmbedded)
+                                        .map(NodeSlot::process))
                         .allMatch(process ->
                                 process.out().stream().anyMatch(line -> line.startsWith("clients stopped"))));
         log.info("draining");
