@@ -79,6 +79,11 @@ final class Fetches {
             this.deadline = deadline;
         }
 
+        /** Whether it was cancelled and its outcome is still unknown. */
+        boolean isCancelled() {
+            return cancelled;
+        }
+
         /** Whether other fetches must not wait for it. */
         private boolean isSlow() {
             return overdue || waits;

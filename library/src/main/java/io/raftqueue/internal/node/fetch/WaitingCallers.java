@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each event {@linkplain #change changes} the state under one lock, and {@link #advance} then serves the callers
  * that have nothing in flight. Futures are completed, and user code runs, outside the lock. Only closing a handle or
- * the node iterates over all callers.
+ * the node, or a lost response, iterates over all callers.
  */
 final class WaitingCallers {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingCallers.class);
@@ -466,7 +466,26 @@ final class WaitingCallers {
                 fail(first, failures.unknown("the response was lost"), outside);
                 first = waitQueue.first;
             }
+            if (!mode.leases() && fetches.cancelled > 0) {
+                failCallersOfCancelledTakes(outside);
+            }
             serve(outside);
+        }
+    }
+
+    /**
+     * A caller's own take is cancelled when an earlier caller leaves. Its response may be lost together with the earlier
+     * one, which the backend reports like a take that was never sent. A caller that still waits for a message keeps waiting.
+     */
+    @GuardedBy("this")
+    private void failCallersOfCancelledTakes(List<Runnable> outside) {
+        Caller<?> next = waitQueue.first;
+        while (next != null) {
+            Caller<?> caller = next;
+            next = caller.next;
+            if (!caller.waiting && caller.fetch != null && caller.fetch.isCancelled()) {
+                fail(caller, failures.unknown("the response was lost"), outside);
+            }
         }
     }
 
