@@ -39,6 +39,7 @@ public final class InterruptedTakes {
     private record Taken(long number, Interval take) {}
 
     private final Map<Long, Interval> sends = new HashMap<>();
+    private final Map<Long, Interval> unknownSends = new HashMap<>();
     private final Map<Long, Interval> takes = new HashMap<>();
     /** Deliveries in the order they were recorded, including duplicates. */
     private final List<Taken> deliveries = new ArrayList<>();
@@ -57,6 +58,11 @@ public final class InterruptedTakes {
 
     public void recordSent(long number, long called, long returned) {
         sends.put(number, new Interval(called, returned));
+    }
+
+    /** Records a send with an unknown outcome. Its message is never missing or late, but it may overtake another. */
+    public void recordMaybeSent(long number, long called) {
+        unknownSends.put(number, new Interval(called, Long.MAX_VALUE));
     }
 
     public void recordTaken(long number, long called, long returned) {
@@ -186,7 +192,7 @@ public final class InterruptedTakes {
     /** Returns the messages whose take started after a later message had already been delivered. */
     private Set<Long> late() {
         var deliveredAfter = new TreeMap<Long, Long>();
-        sends.entrySet().stream()
+        allSends()
                 .filter(e -> takes.containsKey(e.getKey()))
                 .sorted(Comparator.comparingLong(
                         (Map.Entry<Long, Interval> e) -> -e.getValue().from()))
@@ -219,11 +225,12 @@ public final class InterruptedTakes {
     private Interval finalRemoval(Interval send, Set<Long> late) {
         NavigableMap<Long, Long> requeuedBy = requeuedBy();
         Interval first = firstRemoval(send, late);
-        long to = first.to();
+        long to = Math.min(first.to(), foundEmptyAt(send.to()));
         long previous;
         do {
             previous = to;
-            to = overtakenAt(send, requeuedBy.floorEntry(previous).getValue(), late);
+            long requeued = requeuedBy.floorEntry(previous).getValue();
+            to = Math.min(overtakenAt(send, requeued, late), foundEmptyAt(Math.max(requeued, send.to())));
         } while (to > previous);
         return new Interval(first.from(), to);
     }
@@ -236,12 +243,24 @@ public final class InterruptedTakes {
                 .reduce(Long.MAX_VALUE, Math::min);
     }
 
+    /** Returns when a take that was called after {@code since} first found the queue empty. */
+    private long foundEmptyAt(long since) {
+        return empties.stream()
+                .filter(take -> take.from() > since)
+                .mapToLong(Interval::to)
+                .reduce(Long.MAX_VALUE, Math::min);
+    }
+
     /** Returns the takes of the messages whose send matches and that were delivered in order. */
     private Stream<Interval> takesInOrder(Predicate<Interval> sent, Set<Long> late) {
-        return sends.entrySet().stream()
+        return allSends()
                 .filter(send -> sent.test(send.getValue()) && !late.contains(send.getKey()))
                 .map(send -> takes.get(send.getKey()))
                 .filter(Objects::nonNull);
+    }
+
+    private Stream<Map.Entry<Long, Interval>> allSends() {
+        return Stream.concat(sends.entrySet().stream(), unknownSends.entrySet().stream());
     }
 
     @Override

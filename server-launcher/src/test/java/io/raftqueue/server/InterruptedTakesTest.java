@@ -145,6 +145,17 @@ class InterruptedTakesTest {
         assertThat(takes.unexplained()).containsExactly(20L);
     }
 
+    @Test
+    void messageAbsentFromEmptyQueueAfterItsRequeueIsLost() {
+        history(22, 20);
+        takes.recordAbandoned(seconds(120), seconds(123));
+        takes.recordEmpty(seconds(122), seconds(123));
+        takes.recordInterrupted(seconds(140));
+        assertThat(takes.unexplained()).isEmpty();
+        takes.recordEmpty(seconds(130), seconds(131));
+        assertThat(takes.unexplained()).containsExactly(20L);
+    }
+
     /** The history files of a CI run are often gone when someone reads its output. */
     @Test
     void lossIsReportedWithTheTimesThatProveIt() {

@@ -80,6 +80,7 @@ final class History {
             }
             case "u" -> {
                 unknownSends++;
+                interrupted.recordMaybeSent(value, called);
                 checker.maybeSent(value, called);
             }
             default -> notApplied++; // if it is delivered anyway, the checker reports it as never sent

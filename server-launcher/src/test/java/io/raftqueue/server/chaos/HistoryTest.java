@@ -28,6 +28,14 @@ class HistoryTest {
     }
 
     @Test
+    void sendWithUnknownOutcomeMayOvertakeRequeuedMessage() throws IOException {
+        String sends = "S 1 1 .\ns 1 a 2 .\nS 2 3 .\ns 2 u 4 .";
+        String reversedTakes = "T 2 6 .\nt 2 =2 7 .\nT 3 9 .\nt 3 =1 10 .";
+        assertThat(violations(sends, reversedTakes)).anyMatch(violation -> violation.startsWith("order"));
+        assertThat(violations(sends, reversedTakes, "T 1 5 .", "t 1 n 8 .")).isEmpty();
+    }
+
+    @Test
     void notAppliedTakeExplainsNothing() throws IOException {
         assertThat(violations("S 7 1000 .", "s 7 a 2000 .", "T 1 3000 .", "t 1 n 4000 ."))
                 .anyMatch(violation -> violation.contains("unexplained: [7]"));
