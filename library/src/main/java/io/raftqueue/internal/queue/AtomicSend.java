@@ -121,8 +121,8 @@ final class AtomicSend {
             Long earlier = target.newNames.get(name);
             TrackedMessage waiting = earlier != null || target.queue == null
                     ? null
-                    : target.queue.tracked.names.waiting(target.queue.tracked.names.hash(name));
-            if (earlier != null || (waiting != null && waiting != acked)) {
+                    : deliverableHolder(target.queue, target.queue.tracked.names.hash(name));
+            if (earlier != null || waiting != null) {
                 if (keeps(item, waiting)) {
                     return;
                 }
@@ -134,6 +134,12 @@ final class AtomicSend {
         target.stored++;
         target.messages++;
         target.bytes += size;
+    }
+
+    /** Returns the waiting message that a send of this name replaces or keeps. Any other holder only loses the name. */
+    private @Nullable TrackedMessage deliverableHolder(QueueData queue, UUID name) {
+        TrackedMessage waiting = queue.tracked.names.waiting(name);
+        return waiting == null || waiting == acked || DeliveryRules.isExhausted(queue, waiting) ? null : waiting;
     }
 
     /**
@@ -223,19 +229,20 @@ final class AtomicSend {
     private SendOutcome takeName(QueueData queue, OutgoingMessage item) {
         UUID name =
                 queue.tracked.names.hash(Objects.requireNonNull(item.message().name()));
-        TrackedMessage holder = queue.tracked.names.holder(name);
+        TrackedMessage waiting = deliverableHolder(queue, name);
         TrackedMessage leased = queue.tracked.names.leased(name);
         long leasedId = leased == null ? 0 : leased.id;
-        if (holder == null || holder.state == StoredState.LEASED || holder == acked) {
+        if (waiting == null) {
+            TrackedMessage holder = queue.tracked.names.holder(name);
             if (holder != null) {
                 queue.tracked.supersede(holder);
             }
             return new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, leasedId);
         }
-        if (keeps(item, holder)) {
-            return new SendOutcome(holder.id, SendOutcome.Kind.KEPT, 0, leasedId);
+        if (keeps(item, waiting)) {
+            return new SendOutcome(waiting.id, SendOutcome.Kind.KEPT, 0, leasedId);
         }
-        queue.purge(holder, batch.runs);
-        return new SendOutcome(queue.nextId(), SendOutcome.Kind.REPLACED, holder.id, leasedId);
+        queue.purge(waiting, batch.runs);
+        return new SendOutcome(queue.nextId(), SendOutcome.Kind.REPLACED, waiting.id, leasedId);
     }
 }

@@ -134,13 +134,17 @@ final class DeliveryRules {
         }
     }
 
-    /**
-     * Other queues keep the released rule: a message that is ready gets a delivery, even if the limit was lowered. So does
-     * the holder of a name, because a send may have been dropped in its favor.
-     */
     private static boolean hasExhaustedHead(QueueData queue) {
         TrackedMessage head = hasDeadLetterQueue(queue) ? queue.trackedHead() : null;
-        return head != null && head.name() == null && exceededMaxDeliveries(queue, head);
+        return head != null && isExhausted(queue, head);
+    }
+
+    /**
+     * Whether a waiting message will be dead-lettered instead of delivered. Queues without a dead-letter queue keep the
+     * released rule: it gets a delivery, even if the limit was lowered.
+     */
+    static boolean isExhausted(QueueData queue, TrackedMessage message) {
+        return hasDeadLetterQueue(queue) && exceededMaxDeliveries(queue, message);
     }
 
     private static boolean hasDeadLetterQueue(QueueData queue) {
@@ -176,9 +180,6 @@ final class DeliveryRules {
     private void endInstantLease(QueueData queue, TrackedMessage message) {
         if (hasDeadLetterQueue(queue)) {
             countFailure(queue, message);
-            if (message.name() != null && exceededMaxDeliveries(queue, message)) {
-                queue.tracked.supersede(message); // it is not delivered again, so it cannot stand in for a new send
-            }
             makeReady(queue, message);
         } else {
             endLeaseOrDelay(queue, message);

@@ -622,7 +622,6 @@ final class ReferenceModel {
     /** Lets a lease expire now. */
     private void endNow(ModelQueue queue, Message message, boolean mayDeadLetter) {
         queue.failed++;
-        message.lostName |= !mayDeadLetter && message.name != null && isExhausted(queue, message);
         end(queue, message, mayDeadLetter);
         if (message.state == StoredState.READY && hasExpired(message)) {
             expire(queue, message);
@@ -893,6 +892,7 @@ final class ReferenceModel {
         Message waiting = draft.live.stream()
                 .filter(other ->
                         other.name != null && other.name.equals(message.name) && other.state != StoredState.LEASED)
+                .filter(other -> !isExhausted(draft.queue, other))
                 .findFirst()
                 .orElse(null);
         if (!keeps(sending, waiting)) {
@@ -924,7 +924,7 @@ final class ReferenceModel {
     private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
         String name = name(sending);
         Message holder = name == null ? null : queue.holder(name);
-        Message waiting = holder == null || holder == acked ? null : queue.waiting(name);
+        Message waiting = holder == null || holder == acked || isExhausted(queue, holder) ? null : queue.waiting(name);
         long leasedId = name == null ? 0 : queue.leasedId(name);
         if (keeps(sending, waiting)) {
             return new SendOutcome(waiting.id, SendOutcome.Kind.KEPT, 0, leasedId);
@@ -933,6 +933,7 @@ final class ReferenceModel {
             return new SendOutcome(add(queue, sending), SendOutcome.Kind.REPLACED, waiting.id, leasedId);
         } else if (holder != null) {
             holder.lostName = true;
+            holder.name = holder.state == StoredState.LEASED ? name : null;
         }
         return new SendOutcome(add(queue, sending), SendOutcome.Kind.STORED, 0, leasedId);
     }
@@ -1117,7 +1118,7 @@ final class ReferenceModel {
 
     private static boolean isExhausted(ModelQueue queue, Message message) {
         long maxDeliveries = queue.setting(Setting.MAX_DELIVERIES);
-        return maxDeliveries > 0 && message.deliveries >= maxDeliveries;
+        return queue.deadLetterQueue != null && maxDeliveries > 0 && message.deliveries >= maxDeliveries;
     }
 
     private void removeUndeliverableHeads(ModelQueue queue) {
@@ -1125,7 +1126,7 @@ final class ReferenceModel {
             Message head = queue.ready().get(0);
             if (hasExpired(head)) {
                 expire(queue, head);
-            } else if (queue.deadLetterQueue != null && head.name == null && isExhausted(queue, head)) {
+            } else if (isExhausted(queue, head)) {
                 deadLetter(queue, head, StoredState.FAILED);
             } else {
                 return;
