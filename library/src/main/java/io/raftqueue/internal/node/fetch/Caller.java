@@ -49,6 +49,9 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** Whether the backend was granted a grace period to respond. */
     boolean overdue;
 
+    /** Whether a take for it may have lost a message, so that its wait must not end with "nothing was removed". */
+    boolean inDoubt;
+
     /** The newest fetch that was proposed for it. */
     @Nullable
     Fetch fetch;

@@ -475,7 +475,8 @@ final class WaitingCallers {
 
     /**
      * A caller's own take is cancelled when an earlier caller leaves. Its response may be lost together with the earlier
-     * one, which the backend reports like a take that was never sent. A caller that still waits for a message keeps waiting.
+     * one, which the backend reports like a take that was never sent. A caller that still waits for a message fails only
+     * if none arrives.
      */
     @GuardedBy("this")
     private void failCallersOfCancelledTakes(List<Runnable> outside) {
@@ -483,7 +484,8 @@ final class WaitingCallers {
         while (next != null) {
             Caller<?> caller = next;
             next = caller.next;
-            if (!caller.waiting && caller.fetch != null && caller.fetch.isCancelled()) {
+            caller.inDoubt |= caller.fetch != null && caller.fetch.isCancelled();
+            if (caller.inDoubt && !caller.waiting) {
                 fail(caller, failures.unknown("the response was lost"), outside);
             }
         }
@@ -551,7 +553,9 @@ final class WaitingCallers {
     private void endWait(Caller<?> caller, long now, List<Runnable> outside) {
         deadlines.remove(caller);
         deadlines.start(caller, 0, now);
-        if (!waitQueue.isCovered(caller)) {
+        if (caller.inDoubt) {
+            fail(caller, failures.unknown("the response was lost"), outside);
+        } else if (!waitQueue.isCovered(caller)) {
             uncovered(caller, outside);
         }
     }

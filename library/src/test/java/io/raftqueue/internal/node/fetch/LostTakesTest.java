@@ -74,6 +74,29 @@ class LostTakesTest {
         assertThat(outcome(second)).isInstanceOf(OutcomeUnknownException.class);
     }
 
+    @Test
+    void longPollLearnsThatItsResponseWasLost() {
+        replica.commitRemote(new Command.SendAll("orders", List.of(message(3), message(4))));
+        while (replica.canApply()) {
+            replica.applyNext();
+            replica.respond(0);
+        }
+        Caller<Integer> longPoll = caller();
+        consumers.enter("orders", FetchMode.TAKE, caller(), 0);
+        consumers.enter("orders", FetchMode.TAKE, longPoll, TimeUnit.SECONDS.toNanos(1));
+        replica.commit();
+        replica.commit();
+        replica.loseResponses();
+        while (timer.advanceUntil(TimeUnit.SECONDS.toNanos(2))) {
+            if (replica.canConfirm()) {
+                replica.confirm();
+            }
+        }
+
+        assertThat(replica.gone).containsExactlyInAnyOrder(3L, 4L);
+        assertThat(outcome(longPoll)).isInstanceOf(OutcomeUnknownException.class);
+    }
+
     private void closeWithoutMajority() {
         consumers.stop(() -> new ClosedException("closed"));
         replica.loseResponses();
