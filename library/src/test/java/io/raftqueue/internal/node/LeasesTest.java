@@ -298,6 +298,7 @@ class LeasesTest {
         await().until(() -> fixture.replica.heldCommands() == 1);
         impatient.cancel(false);
         fixture.replica.release();
+        await().until(() -> fixture.replica.heldCommands() == 0); // the depth is also 1 before the lease
         await().until(() -> fixture.node.queueStats("orders").depth() == 1);
         assertThat(queue.poll()).isEqualTo("a");
     }
