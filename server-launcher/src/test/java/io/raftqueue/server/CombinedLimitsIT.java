@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.server.client.NodeClient.Response;
 import java.net.URI;
@@ -96,7 +97,8 @@ class CombinedLimitsIT {
             ok("DELETE", "/queues/" + queue + "?timeout=60s", "");
         }
         ok("POST", "/queues/after/messages?timeout=60s", "{\"served\":\"again\"}");
-        ok("POST", "/queues/after/lease?timeout=60s", "");
+        // The node notices the freed heap at its next measurement.
+        await().untilAsserted(() -> ok("POST", "/queues/after/lease?timeout=60s", ""));
         assertThat(node.terminate()).isZero();
     }
 

@@ -91,25 +91,33 @@ class SmallHeapIT {
             RaftQueue<String> named = client.queue("named", PayloadCodec.string());
             var next = new AtomicInteger();
             List<String> batch = Collections.nCopies(2_000, "x");
-            assertRefusedInTime(() ->
-                    named.sendAll(batch, payload -> SendOptions.none().name("n" + next.incrementAndGet())));
-            assertThat(named.size()).isGreaterThan(50_000);
+            fillUntilRefused(
+                    named,
+                    50_000,
+                    () -> named.sendAll(batch, payload -> SendOptions.none().name("n" + next.incrementAndGet())));
             named.purge();
 
             RaftQueue<String> mixed = client.queue("mixed", PayloadCodec.string());
-            await().atMost(TIMEOUT)
-                    .ignoreExceptions()
-                    .until(() -> mixed.send("x", SendOptions.none().priority(1)) > 0);
-            assertRefusedInTime(() -> {
+            fillUntilRefused(mixed, 100_000, () -> {
                 mixed.sendAll(batch, payload -> SendOptions.none().priority(next.incrementAndGet() % 2));
                 for (int taken = 0; taken < batch.size() / 2; ) {
                     taken += mixed.poll(batch.size() / 2 - taken, TIMEOUT).size();
                 }
             });
-            assertThat(mixed.size()).isGreaterThan(100_000);
             mixed.send("plain messages are still accepted");
         }
         assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
+    }
+
+    /** A node measures its state periodically, so it may refuse too early just after a purge or a burst. */
+    private static void fillUntilRefused(RaftQueue<String> queue, int minSize, ThrowingCallable step) {
+        await().atMost(Duration.ofMinutes(3))
+                .until(
+                        () -> {
+                            assertRefusedInTime(step);
+                            return queue.size();
+                        },
+                        size -> size > minSize);
     }
 
     private static void assertRefusedInTime(ThrowingCallable step) {
