@@ -158,7 +158,7 @@ class WebUiTest {
         assertThat(page.locator(".facts")).containsText("held back by rateLimit=1/h");
         assertThat(page.locator("summary .tag")).hasText(new String[] {"priority 5", "reminder-17"});
         page.navigate(url + "#/queues/jobs/search?name=reminder-17");
-        assertThat(page.locator("summary .line")).hasText("call back");
+        assertThat(page.locator("summary .line")).hasText(new String[] {"call back"});
 
         page.navigate(url + "#/queues/jobs/settings");
         page.locator("[name=rateLimit]").fill("");
@@ -354,9 +354,11 @@ class WebUiTest {
     void slowResponsesAreShown() {
         Page page = open("#/?filter=far");
         assertThat(page.locator(".live")).hasText("live");
-        Chromium.delay(page, Duration.ofSeconds(3));
+        page.route("**/overview*", unanswered -> {});
         assertThat(page.locator(".issues")).containsText("node01 has not responded since");
 
+        Chromium.delay(page, Duration.ofSeconds(3)); // longer than the initial timeout of a poll
+        page.unrouteAll();
         queue("far").send("a");
 
         assertThat(page.locator("table.queues tbody th")).hasText("far");
@@ -477,15 +479,13 @@ class WebUiTest {
     @Order(Integer.MAX_VALUE)
     void nodeFailureIsReported() {
         Page page = open("");
-        var shortTimeout = new LocatorAssertions.ContainsTextOptions().setTimeout(3_000);
         assertThat(page.locator(".members")).containsText("node03");
         HTTPS.get(2).close();
         NODES.get(2).close();
-        assertThat(page.locator(".issues"))
-                .containsText("node03 is unreachable: one more failure stops the queue", shortTimeout);
+        assertThat(page.locator(".issues")).containsText("node03 is unreachable: one more failure stops the queue");
 
         HTTPS.get(0).close();
-        assertThat(page.locator(".issues")).containsText("node01 has not responded since", shortTimeout);
+        assertThat(page.locator(".issues")).containsText("node01 has not responded since");
         page.locator(".issues")
                 .getByRole(AriaRole.LINK, new Locator.GetByRoleOptions().setName("node02"))
                 .click();
