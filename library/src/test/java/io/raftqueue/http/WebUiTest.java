@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
@@ -231,6 +232,7 @@ class WebUiTest {
         button(page, "Requeue").click();
         assertThat(page.locator("summary")).hasCount(2);
         assertThat(NODES.get(0).queueStats("orders").depth()).isEqualTo(1);
+        assertThat(link(page, "Dead 2")).isVisible();
 
         button(page, "Purge…").click();
         assertThat(page.locator("dialog h2")).hasText("Purge 2 dead letters of orders?");
@@ -242,6 +244,59 @@ class WebUiTest {
         button(page, "Purge 2 dead letters").click();
         assertThat(page.locator("#toast")).hasText("Purged 2 messages.");
         assertThat(orders.deadLetters().size()).isZero();
+    }
+
+    @Test
+    void confirmationCountsMessagesThatArrivedAfterTheListWasLoaded() {
+        queue("growing").send("a");
+        Page page = open("#/queues/growing");
+        assertThat(page.locator("summary")).hasCount(1);
+        queue("growing").sendAll(List.of("b", "c"));
+        assertThat(link(page, "Ready 3")).isVisible();
+
+        button(page, "Purge…").click();
+
+        assertThat(page.locator("dialog h2")).hasText("Purge 3 messages of growing?");
+        NODES.get(0).deleteQueue("growing").join();
+    }
+
+    @Test
+    void loadingTabDoesNotShowThePreviousTabsMessagesOrActions() {
+        queue("tabs").sendAll(List.of("dead", "ready"));
+        deadLetter(queue("tabs"), "it failed");
+        Page page = open("#/queues/tabs");
+        assertThat(page.locator("summary .line")).hasText("ready");
+        page.route(request -> request.contains("state=dead"), unanswered -> {});
+
+        link(page, "Dead 1").click();
+
+        assertThat(link(page, "Dead 1")).hasAttribute("aria-current", "page");
+        assertThat(page.locator(".body summary, .body button").count()).isZero();
+        NODES.get(0).deleteQueue("tabs").join();
+    }
+
+    @Test
+    void changeWhileTheListIsLoadingReloadsIt() {
+        queue("reloaded").send("first");
+        Page page = open("#/queues/reloaded");
+        assertThat(page.locator("summary")).hasCount(1);
+        List<Route> held = new ArrayList<>();
+        // The request for the next page follows the one that read the list.
+        page.route(request -> request.contains("&from="), route -> {
+            if (held.isEmpty()) {
+                held.add(route);
+            } else {
+                route.resume();
+            }
+        });
+        button(page, "Refresh").click();
+        page.waitForCondition(() -> !held.isEmpty());
+
+        send(page, "second");
+        held.get(0).resume();
+
+        assertThat(page.locator("summary")).hasCount(2);
+        NODES.get(0).deleteQueue("reloaded").join();
     }
 
     private static Locator link(Page page, String name) {

@@ -61,6 +61,8 @@ export function queueView(name, initialState, initialParams, poller, back) {
   let roles = [];
   let renderedCount = null;
   let loading = false;
+  /** Incremented whenever the tab's content becomes outdated, including content that is still loading. */
+  let version = 0;
 
   async function loadHistory() {
     try {
@@ -73,8 +75,13 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   const queue = () => poller.overview?.byName.get(name);
 
-  function refresh() {
+  function invalidate() {
+    version++;
     renderedCount = null;
+  }
+
+  function refresh() {
+    invalidate();
     poller.pollNow();
   }
 
@@ -105,41 +112,46 @@ export function queueView(name, initialState, initialParams, poller, back) {
     });
   }
 
-  /** Returns the bulk actions for the selected state. */
+  /** Returns the bulk actions for the selected state. Their dialogs count when they open, because the list may be old. */
   function bulkActions() {
-    const number = queue()?.[state] ?? 0;
-    const {ready = 0, delayed = 0} = queue() ?? {};
-    if (!roles.includes('admin') || number === 0 || state === 'leased') {
+    if (!roles.includes('admin') || !queue()?.[state] || state === 'leased') {
       return [];
     }
-    if (state !== 'dead') {
-      return [h('button', {type: 'button', onclick: () => dialog({
-        title: `Purge ${pluralize(ready + delayed, 'message')} of ${name}?`,
-        content: [h('p', {}, 'All ready and delayed messages are permanently deleted. Leased messages and dead letters are kept.')],
-        action: `Purge ${pluralize(ready + delayed, 'message')}`,
-        danger: true,
-        onSubmit: () => purge(''),
-      })}, 'Purge…')];
-    }
-    return [
-      h('button', {type: 'button', onclick: () => dialog({
-        title: `Requeue ${pluralize(number, 'dead letter')}?`,
-        content: [h('p', {}, 'They return to their original positions, and are delivered again.')],
-        action: `Requeue ${count(number)}`,
-        onSubmit: async () => {
-          const response = await request('POST', `${queuePath(name)}/messages:requeue?max=${Math.min(number, 1e8)}&timeout=60s`);
-          toast(`Requeued ${pluralize(JSON.parse(response).requeued, 'dead letter')}.`);
-          refresh();
-        },
-      })}, 'Requeue all…'),
-      h('button', {type: 'button', onclick: () => dialog({
-        title: `Purge ${pluralize(number, 'dead letter')} of ${name}?`,
-        content: [h('p', {}, 'They are permanently deleted. All other messages are kept.')],
-        action: `Purge ${pluralize(number, 'dead letter')}`,
-        danger: true,
-        onSubmit: () => purge('&state=dead'),
-      })}, 'Purge…'),
-    ];
+    const button = (label, confirm) => h('button', {type: 'button', onclick: () => confirm(queue())}, label);
+    return state === 'dead' ? [button('Requeue all…', confirmRequeue), button('Purge…', confirmPurgeDead)] : [button('Purge…', confirmPurge)];
+  }
+
+  function confirmPurge({ready, delayed}) {
+    dialog({
+      title: `Purge ${pluralize(ready + delayed, 'message')} of ${name}?`,
+      content: [h('p', {}, 'All ready and delayed messages are permanently deleted. Leased messages and dead letters are kept.')],
+      action: `Purge ${pluralize(ready + delayed, 'message')}`,
+      danger: true,
+      onSubmit: () => purge(''),
+    });
+  }
+
+  function confirmRequeue({dead}) {
+    dialog({
+      title: `Requeue ${pluralize(dead, 'dead letter')}?`,
+      content: [h('p', {}, 'They return to their original positions, and are delivered again.')],
+      action: `Requeue ${count(dead)}`,
+      onSubmit: async () => {
+        const response = await request('POST', `${queuePath(name)}/messages:requeue?max=${Math.min(dead, 1e8)}&timeout=60s`);
+        toast(`Requeued ${pluralize(JSON.parse(response).requeued, 'dead letter')}.`);
+        refresh();
+      },
+    });
+  }
+
+  function confirmPurgeDead({dead}) {
+    dialog({
+      title: `Purge ${pluralize(dead, 'dead letter')} of ${name}?`,
+      content: [h('p', {}, 'They are permanently deleted. All other messages are kept.')],
+      action: `Purge ${pluralize(dead, 'dead letter')}`,
+      danger: true,
+      onSubmit: () => purge('&state=dead'),
+    });
   }
 
   async function purge(query) {
@@ -153,9 +165,9 @@ export function queueView(name, initialState, initialParams, poller, back) {
     return messages(response);
   }
 
-  /** Renders the result, unless the user has switched tabs or searches in the meantime. */
+  /** Renders the result, or loads again if it became outdated in the meantime. */
   async function show(build) {
-    const requested = params;
+    const requested = version;
     loading = true;
     let parts;
     let found = -1;
@@ -165,7 +177,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
       parts = [h('p', {class: 'error-text', role: 'alert'}, error.message)];
     }
     loading = false;
-    if (requested === params) {
+    if (requested === version) {
       body.replaceChildren(...parts);
       renderedCount = found;
     } else {
@@ -267,9 +279,12 @@ export function queueView(name, initialState, initialParams, poller, back) {
     title: `${name} · RaftQueue`,
     update,
     select(next, nextParams) {
+      if (next !== state) {
+        body.replaceChildren(h('p', {class: 'none'}, 'Loading…'));
+      }
       state = next;
       params = nextParams;
-      renderedCount = null;
+      invalidate();
       update();
     },
   };
