@@ -106,6 +106,7 @@ final class CheckedClients implements Closeable {
                 lastAcknowledged.addLast(returned);
                 history.sent(number, called, returned);
             } else if (!NOT_APPLIED.contains(status)) {
+                interruptedTakes.recordMaybeSent(number, called);
                 history.maybeSent(number, called);
             }
         }
@@ -127,7 +128,7 @@ final class CheckedClients implements Closeable {
             case 200 -> recordTaken(response, called, returned);
             case 204 -> {
                 synchronized (this) {
-                    history.foundEmpty(called, returned);
+                    interruptedTakes.recordEmpty(called, returned);
                 }
             }
             case 404, 429, 503, 507 -> {}
@@ -189,7 +190,7 @@ final class CheckedClients implements Closeable {
             Response response = cluster.node(node).post("/queues/default/receive?max=100", "");
             if (response.status() == 204) {
                 synchronized (this) {
-                    history.foundEmpty(called, System.nanoTime());
+                    interruptedTakes.recordEmpty(called, System.nanoTime());
                 }
                 return;
             }
