@@ -26,6 +26,10 @@ final class CallerFailures {
         return unknown(String.valueOf(end.get().getMessage()));
     }
 
+    OutcomeUnknownException responseLost() {
+        return unknown("the response was lost");
+    }
+
     OutcomeUnknownException unknown(String reason) {
         return new OutcomeUnknownException("a message was being taken from queue " + queue
                 + ", and whether it was removed is not known: " + reason + ": " + consumers.backend.describeState());

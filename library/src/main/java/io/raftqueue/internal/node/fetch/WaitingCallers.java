@@ -463,7 +463,7 @@ final class WaitingCallers {
             for (int left = fetch.callers.size();
                     left > 0 && first != null && first.sequence <= fetch.lastCaller;
                     left--) {
-                fail(first, failures.unknown("the response was lost"), outside);
+                fail(first, failures.responseLost(), outside);
                 first = waitQueue.first;
             }
             if (!mode.leases() && fetches.cancelled > 0) {
@@ -486,7 +486,7 @@ final class WaitingCallers {
             next = caller.next;
             caller.inDoubt |= caller.fetch != null && caller.fetch.isCancelled();
             if (caller.inDoubt && !caller.waiting) {
-                fail(caller, failures.unknown("the response was lost"), outside);
+                fail(caller, failures.responseLost(), outside);
             }
         }
     }
@@ -554,7 +554,7 @@ final class WaitingCallers {
         deadlines.remove(caller);
         deadlines.start(caller, 0, now);
         if (caller.inDoubt) {
-            fail(caller, failures.unknown("the response was lost"), outside);
+            fail(caller, failures.responseLost(), outside);
         } else if (!waitQueue.isCovered(caller)) {
             uncovered(caller, outside);
         }
