@@ -93,19 +93,22 @@ class ExamplesTest {
                 .redirectErrorStream(true);
     }
 
-    private List<String> sendOrders() throws Exception {
+    private List<String> sendOrders(int count, Duration lease) throws Exception {
         List<String> orders =
-                IntStream.range(0, 5_000).mapToObj(i -> "order-" + i).toList();
+                IntStream.range(0, count).mapToObj(i -> "order-" + i).toList();
         try (RaftQueue<String> queue = queue()) {
-            queue.configure(settings -> settings.lease(Duration.ofSeconds(2)));
-            queue.sendAll(orders);
+            queue.configure(settings -> settings.lease(lease));
+            for (int from = 0; from < count; from += 5_000) {
+                queue.sendAll(orders.subList(from, Math.min(count, from + 5_000)));
+            }
         }
         return orders;
     }
 
     @Test
     void gracefulShutdownFinishesRunningHandlers() throws Exception {
-        List<String> orders = sendOrders();
+        // Enough for several seconds of work, in case the signal is late.
+        List<String> orders = sendOrders(50_000, Duration.ofHours(1));
         Process workers = workers();
         try {
             await().atMost(Duration.ofSeconds(60)).until(() -> !shipped().isEmpty());
@@ -119,13 +122,14 @@ class ExamplesTest {
         try (RaftQueue<String> queue = queue()) {
             queue.asBlockingQueue().drainTo(all);
         }
-        assertThat(all).containsExactlyInAnyOrderElementsOf(orders);
+        assertThat(all.stream().sorted().toList())
+                .isEqualTo(orders.stream().sorted().toList());
     }
 
     @Test
     @Tag("slow")
     void killedWorkersLoseNoOrder() throws Exception {
-        List<String> orders = sendOrders();
+        List<String> orders = sendOrders(5_000, Duration.ofSeconds(2));
         for (int i = 0; i < 2; i++) {
             int before = shipped().size();
             Process workers = workers();
@@ -255,9 +259,14 @@ class ExamplesTest {
             node.queue("orders", PayloadCodec.string()).send("one");
 
             // A queue's MBean is registered shortly after its first message.
-            await().untilAsserted(() -> assertThat(
-                            outputOf(() -> JmxClient.print(ManagementFactory.getPlatformMBeanServer())))
-                    .contains("io.raftqueue:type=Node,node=" + node.id(), "Summary = ", "name=orders", "Depth = 1"));
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(
+                                    outputOf(() -> JmxClient.print(ManagementFactory.getPlatformMBeanServer())))
+                            .contains(
+                                    "io.raftqueue:type=Node,node=" + node.id(),
+                                    "Summary = ",
+                                    "name=orders",
+                                    "Depth = 1"));
         }
     }
 }

@@ -38,6 +38,7 @@ class AbandonedRequestsTest {
         http = serve(node).start();
         assertThat(request("POST /queues/default/messages:batch", "[1,2,3]").status())
                 .isEqualTo(201);
+        await().until(() -> http.inFlightCount() == 0);
     }
 
     @AfterEach
@@ -113,6 +114,7 @@ class AbandonedRequestsTest {
         var larger = new byte[12 << 20]; // larger than the socket buffers
         node.queue("large", PayloadCodec.raw())
                 .sendAsync(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
+        CompletableFuture<Void> returning = node.holdReturns();
         try (var shortTimeout = serve(node)
                         .tuned(l -> new Limits(
                                 l.bodyBytes(),
@@ -125,6 +127,7 @@ class AbandonedRequestsTest {
                 var slow = new RawHttp(shortTimeout.address())) {
             slow.write("POST /queues/large/receive HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
             await().until(() -> node.queueStats("large").depth() == 0);
+            returning.complete(null);
             await().until(() -> node.queueStats("large").depth() == 1);
         }
     }

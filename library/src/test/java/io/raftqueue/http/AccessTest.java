@@ -13,6 +13,7 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.internal.replica.LoggedLines;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -291,6 +292,7 @@ class AccessTest {
         orders.send("first");
         assertThat(orders.poll()).isEqualTo("first");
         for (String verb : List.of("receive", "lease")) {
+            await().until(() -> http.inFlightCount() == 0);
             var waiting = CompletableFuture.supplyAsync(() -> longPoll(worker, verb));
             var staying = CompletableFuture.supplyAsync(() -> longPoll(other, verb));
             await().until(() -> http.inFlightCount() == 2);
@@ -339,7 +341,7 @@ class AccessTest {
         }
     }
 
-    /** A FIFO simulates the stalled disk: opening it blocks until there is a writer. */
+    /** A FIFO simulates the stalled disk: reading it blocks until its writer closes it. */
     @Test
     void stalledDiskBlocksOnlyOneThread() throws Exception {
         serve();
@@ -349,12 +351,10 @@ class AccessTest {
         assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
                 .isZero();
         var stalled = CompletableFuture.runAsync(() -> accessControl.refresh(node));
-        try {
-            await().pollDelay(Duration.ofMillis(500)).until(() -> !stalled.isDone());
+        try (OutputStream writer = Files.newOutputStream(pipe)) { // returns once the first refresh has opened it
             CompletableFuture.runAsync(() -> accessControl.refresh(node)).get(20, TimeUnit.SECONDS);
             assertThat(stalled).isNotDone();
-        } finally {
-            Files.writeString(pipe, "# nobody\n");
+            writer.write("# nobody\n".getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -219,24 +220,51 @@ class ClientDisconnectTest {
     @Test
     @Tag("slow")
     void whileTheNodeWritesItsResponse() throws IOException {
-        standalone(Duration.ofMillis(100));
-        List<String> large = Stream.of("a", "b", "c", "d")
-                .map(letter -> letter.repeat(900_000))
-                .toList();
-        // Sequential, with responses of megabytes, so the verbs alternate instead of being combined with every
-        // disconnect.
-        List<Scenario> table = table(EnumSet.allOf(Disconnect.class), List.of());
-        int half = table.size() / VERBS.size();
-        for (int i = 0; i < half; i++) {
-            Scenario scenario = table.get((i + i / 2) % 2 == 0 ? i : half + i);
-            createQueue(scenario.queue(), large);
+        standalone(Duration.ofSeconds(10));
+        for (Scenario scenario : withAlternatingVerbs(DETECTABLE)) {
+            createQueue(scenario.queue(), largeMessages());
             RawHttp client = sendRequestWhenIdle(scenario, "?max=4");
             await().until(() -> nodes.get(0).queueStats(scenario.queue()).depth() == 0);
+
+            client.raw.shutdownInput(); // closing a TLS socket reads on while data arrives, possibly the whole response
             scenario.end().disconnect(client);
+
             awaitAllReady(List.of(scenario), 4);
-            client.close();
             nodes.get(0).deleteQueue(scenario.queue(), Duration.ofSeconds(10)).join();
         }
+    }
+
+    /** The messages are away too briefly to observe, so the status line of the response shows that they were taken. */
+    @Test
+    @Tag("slow")
+    void whileTheNodeWritesToASilentClient() throws IOException {
+        standalone(Duration.ofMillis(100));
+        for (Scenario scenario : withAlternatingVerbs(EnumSet.of(Disconnect.SILENCE))) {
+            try (RawHttp client = sendRequestWhenIdle(scenario, "?max=4&wait=60s")) {
+                createQueue(scenario.queue(), largeMessages());
+                assertThat(client.socket.getInputStream().readNBytes(12))
+                        .asString()
+                        .isEqualTo("HTTP/1.1 200");
+
+                awaitAllReady(List.of(scenario), 4);
+            }
+            nodes.get(0).deleteQueue(scenario.queue(), Duration.ofSeconds(10)).join();
+        }
+    }
+
+    /** Returns half of the combinations, for tests that run them one by one with responses of megabytes. */
+    private List<Scenario> withAlternatingVerbs(Set<Disconnect> ends) {
+        List<Scenario> table = table(ends, List.of());
+        int half = table.size() / VERBS.size();
+        return IntStream.range(0, half)
+                .mapToObj(i -> table.get((i + i / 2) % 2 == 0 ? i : half + i))
+                .toList();
+    }
+
+    private static List<String> largeMessages() {
+        return Stream.of("a", "b", "c", "d")
+                .map(letter -> letter.repeat(900_000))
+                .toList();
     }
 
     @Test
@@ -257,11 +285,7 @@ class ClientDisconnectTest {
     void whileResponseIsWrittenDuringLongOutage() throws Exception {
         pair();
         for (String verb : VERBS) {
-            createQueue(
-                    verb,
-                    Stream.of("a", "b", "c", "d")
-                            .map(letter -> letter.repeat(900_000))
-                            .toList());
+            createQueue(verb, largeMessages());
         }
         List<Scenario> scenarios = VERBS.stream()
                 .map(verb -> new Scenario(verb, verb, Disconnect.RESET, "nothing", false))
@@ -283,7 +307,7 @@ class ClientDisconnectTest {
     /** Pipelined requests are served in order, even if they overflow the disconnect watcher's buffer. */
     @Test
     void connectedClientGetsEveryResponse() throws IOException {
-        standalone(Duration.ofMillis(500));
+        standalone(Duration.ofMinutes(1));
         createQueue("q", List.of());
         for (String pipelined : PIPELINED.keySet()) {
             try (RawHttp client =

@@ -127,10 +127,13 @@ class ClientInServiceTest {
     void malformedTokenIsNotLeaked() {
         try (RaftQueueClient client =
                 client().token(token + "\n" + token).timeout(SHORT_TIMEOUT).open()) {
-            assertThatThrownBy(() -> orders(client).send("one"))
+            // The cause is not known until the first attempt has failed. A leak in any message fails at once.
+            await().until(() -> assertThatThrownBy(() -> orders(client).send("one"))
                     .isInstanceOf(NoLeaderException.class)
-                    .hasMessageContaining("contains whitespace")
-                    .hasMessageNotContaining(token);
+                    .hasMessageNotContaining(token)
+                    .actual()
+                    .getMessage()
+                    .contains("contains whitespace"));
         }
     }
 

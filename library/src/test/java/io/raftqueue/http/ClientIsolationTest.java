@@ -25,7 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A problem with one of a client's servers or queues must not affect the others. */
 @Timeout(60)
 class ClientIsolationTest {
-    private static final Duration SHORT = Duration.ofSeconds(3);
+    /** Shorter than the 8 s after which a client repeats its long poll anyway. */
+    private static final Duration SHORT = Duration.ofSeconds(6);
 
     private final SingleNodeFixture first = new SingleNodeFixture();
     private final SingleNodeFixture second = new SingleNodeFixture();
@@ -35,7 +36,6 @@ class ClientIsolationTest {
             HttpAdapter.builder(second.node).address("localhost:0").start();
     private final RaftQueueClient client = RaftQueueClient.builder()
             .to(firstHttp.address(), secondHttp.address())
-            .timeout(SHORT)
             .open();
 
     @AfterEach
@@ -45,6 +45,11 @@ class ClientIsolationTest {
         secondHttp.close();
         first.close();
         second.close();
+    }
+
+    /** The servers share no state, so a failover after a slow response would change what a client sees. */
+    private RaftQueueClient clientOfFirst() {
+        return RaftQueueClient.builder().to(firstHttp.address()).open();
     }
 
     private RaftQueue<String> queue(String name) {
@@ -62,7 +67,6 @@ class ClientIsolationTest {
                 RaftQueueClient shop = RaftQueueClient.builder()
                         .to(guarded.address())
                         .token(token)
-                        .timeout(SHORT)
                         .open()) {
             RaftQueue<String> orders = shop.queue("orders", PayloadCodec.string());
             RaftQueue<String> mails = shop.queue("mails", PayloadCodec.string());
@@ -78,20 +82,26 @@ class ClientIsolationTest {
     /** As with a temporary reply queue per request. */
     @Test
     void aClientMayHaveUsedAnyNumberOfQueues() {
-        for (int i = 0; i <= 1_000; i++) {
-            queue("answers-" + i);
+        try (RaftQueueClient direct = clientOfFirst()) {
+            for (int i = 0; i <= 1_000; i++) {
+                direct.queue("answers-" + i, PayloadCodec.string());
+            }
+            RaftQueue<String> orders = direct.queue("orders", PayloadCodec.string());
+            orders.send("a");
+
+            assertThat(orders.size()).isEqualTo(1);
         }
-        queue("orders").send("a");
-        assertThat(queue("orders").size()).isEqualTo(1);
     }
 
     @Test
     void aDeletedQueueIsNotListed() {
         first.queue().send("a");
         first.node.queue("mails", PayloadCodec.string()).send("b");
-        assertThat(client.queues()).extracting(QueueStats::name).containsExactly("mails", "orders");
-        first.node.deleteQueue("mails").join();
-        assertThat(client.queues()).extracting(QueueStats::name).containsExactly("orders");
+        try (RaftQueueClient direct = clientOfFirst()) {
+            assertThat(direct.queues()).extracting(QueueStats::name).containsExactly("mails", "orders");
+            first.node.deleteQueue("mails").join();
+            assertThat(direct.queues()).extracting(QueueStats::name).containsExactly("orders");
+        }
     }
 
     /** Such a server responds, but will never see a new message. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.InvocationTargetException;
@@ -98,7 +99,9 @@ class HttpAdapterTest {
     @Test
     void theSameAddressCanBeUsedAgainAfterClose() throws IOException {
         String address;
-        try (var first = HttpAdapter.builder(node).address("localhost:0").start()) {
+        try (var first = HttpAdapter.builder(node)
+                .address("localhost:" + FreePorts.one())
+                .start()) {
             address = first.address();
             RawHttp.once(address, "GET /stats HTTP/1.1", List.of(), null);
             first.close();

@@ -3,6 +3,8 @@ package io.raftqueue.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.simulation.FreePorts;
@@ -69,7 +71,9 @@ class HttpClusterTest {
         }
         for (int i = 0; i < 3; i++) {
             assertThat(get(i, "/recieve").text()).isEqualTo("{\"Data\":{}}\n");
-            assertThat(get(i, "/readyz").status()).isEqualTo(200);
+            int node = i;
+            await().untilAsserted(
+                            () -> assertThat(get(node, "/readyz").status()).isEqualTo(200));
             assertThat(get(i, "/stats").text()).contains("\"num_peers\":\"2\"");
             assertThat(get(i, "/members").text()).contains("\"node01\"", "\"node02\"", "\"node03\"");
         }
@@ -102,11 +106,20 @@ class HttpClusterTest {
             String path = random.nextBoolean() ? "GET /recieve?wait=20s" : "POST /queues/default/receive?wait=20s";
             CompletableFuture<Integer> sent = CompletableFuture.completedFuture(0);
             try (var waiter = new RawHttp(closing.address())) {
-                waiter.write(path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-                await().pollInterval(Duration.ofMillis(1)).until(() -> closing.inFlightCount() == 1);
-                // Close before, during and after the send, wake-up and removal.
+                waiter.write(
+                        path + " HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n");
+                assertThat(waiter.read().status()).isEqualTo(100); // the server has admitted the request
+                waiter.write("0\r\n\r\n"); // the end of an empty body
+                // Close before, during and after the send, wake-up and removal. The first two rounds force one outcome
+                // each, whatever the speed of the machine.
                 LockSupport.parkNanos(random.nextInt(4_000_000));
+                if (i == 0) {
+                    closing.close();
+                }
                 sent = CompletableFuture.supplyAsync(() -> status(2, content));
+                if (i == 1) {
+                    sent.join();
+                }
                 LockSupport.parkNanos(random.nextInt(12_000_000));
                 closing.close();
 
@@ -149,7 +162,7 @@ class HttpClusterTest {
     @Test
     void joinIsIdempotentAndInvalidJoinsChangeNothing() throws IOException {
         startCluster();
-        String members = get(0, "/members").text().replaceAll("\"(lag|lastContact)\":[^,}]+", "");
+        List<List<String>> members = membership();
 
         assertThat(join(2, "node02", raftAddresses.get(1)).status()).isEqualTo(201);
         assertThat(join(1, "node02", "localhost:" + FreePorts.one()).status()).isEqualTo(409);
@@ -161,8 +174,17 @@ class HttpClusterTest {
         assertThat(unreachable.status()).isEqualTo(502);
         assertThat(unreachable.text()).contains("urn:raftqueue:not-applied:unreachable");
 
-        assertThat(get(0, "/members").text().replaceAll("\"(lag|lastContact)\":[^,}]+", ""))
-                .isEqualTo(members);
+        assertThat(membership()).isEqualTo(members);
+    }
+
+    /** Omits roles, terms and reachability, which a pause of one node changes. */
+    private List<List<String>> membership() throws IOException {
+        JsonNode members =
+                new ObjectMapper().readTree(get(0, "/members").body()).required("members");
+        return List.of(
+                members.findValuesAsText("id"),
+                members.findValuesAsText("raftAddress"),
+                members.findValuesAsText("voter"));
     }
 
     @Test

@@ -449,7 +449,7 @@ class HttpLimitsTest {
         CompletableFuture<Void> removed = node.holdTakes();
         try (var taking = new RawHttp(http.address())) {
             taking.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> http.inFlightCount() == 1);
+            await().until(() -> removed.getNumberOfDependents() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
             removed.complete(null);
@@ -506,8 +506,9 @@ class HttpLimitsTest {
         node.queue("q", PayloadCodec.raw()).sendAsync(message("x"));
         node.queue("q", PayloadCodec.raw()).pollAsync();
         try (var late = new RawHttp(http.address())) {
-            late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
-            await().until(() -> http.inFlightCount() == 1);
+            late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
+                    + "Expect: 100-continue\r\n\r\n");
+            assertThat(late.read().status()).isEqualTo(100); // the server has admitted the request
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
             late.write("0\r\n\r\n"); // the end of an empty body
@@ -530,10 +531,10 @@ class HttpLimitsTest {
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
     void shutdownReportsUnfinishedTakeAsOutcomeUnknown(String take) throws Exception {
         start(l -> l);
-        node.stopResponding();
+        CompletableFuture<Void> unfinished = node.holdTakes();
         try (var client = new RawHttp(http.address())) {
             client.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> http.inFlightCount() == 1);
+            await().until(() -> unfinished.getNumberOfDependents() == 1);
             http.close();
 
             var response = client.read();

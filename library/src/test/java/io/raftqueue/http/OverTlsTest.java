@@ -43,10 +43,7 @@ class OverTlsTest {
             return Https.builder(node);
         }
 
-        /**
-         * Disabled: TLS slows the clients so much that some disconnect after their response. {@link Abandoned} covers
-         * this deterministically.
-         */
+        /** Disabled: the many handshakes are slow, and {@link Abandoned} covers this. */
         @Override
         void disconnectsBeforeResponseLoseNoMessage() {}
     }

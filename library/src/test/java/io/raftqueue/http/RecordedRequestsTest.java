@@ -119,12 +119,18 @@ class RecordedRequestsTest {
         String text = new String(request, StandardCharsets.ISO_8859_1);
         try (var client = new RawHttp(http.address())) {
             client.write(method + " " + path + text.substring(text.indexOf(" HTTP/1.1")));
-            return client.read();
+            RawHttp.RawResponse response = client.read();
+            if (path.equals("/backup")) { // read it to its end, because the next one is refused while it runs
+                client.socket.shutdownOutput();
+                client.socket.getInputStream().readAllBytes();
+            }
+            return response;
         }
     }
 
     @Test
     void everyRecordedRequestGetsItsExpectedOutcome() throws Exception {
+        node.awaitReady(Duration.ofSeconds(60));
         var mismatches = new ArrayList<String>();
         List<Path> files = requests();
         List<Outcome> outcomes = outcomes(files.stream()

@@ -85,6 +85,7 @@ class ShippedProxiesTest {
     }
 
     private RawHttp beginLongPoll() throws IOException {
+        node.configureQueue("orders", settings -> settings).join(); // a receive from a missing queue gets 404
         var receiver = new RawHttp(address);
         receiver.write("POST /queues/orders/receive?wait=10m HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
         await().atMost(TIMEOUT).until(() -> node.waiting("orders") == 1);

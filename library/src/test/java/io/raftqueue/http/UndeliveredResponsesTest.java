@@ -7,8 +7,13 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -19,7 +24,10 @@ import org.junit.jupiter.api.Timeout;
 class UndeliveredResponsesTest {
     private final RaftNode node = RaftNode.temporary();
     private final RaftQueue<String> queue = node.queue("q", PayloadCodec.string());
-    private final HttpAdapter http = serve(node).start();
+    private final HttpAdapter http = serve(intercepted(RaftNode.class, node)).start();
+
+    /** Applied to each take of the server, on its I/O thread. */
+    private volatile UnaryOperator<CompletableFuture<?>> onTake = take -> take;
 
     /** Overridden for TLS. */
     HttpAdapterBuilder serve(RaftNode served) {
@@ -30,6 +38,21 @@ class UndeliveredResponsesTest {
     void close() {
         http.close();
         node.close();
+    }
+
+    private <V> V intercepted(Class<V> type, V real) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(real, arguments);
+                        if (method.getName().equals("pollAsync")) {
+                            return onTake.apply((CompletableFuture<?>) result);
+                        }
+                        return result instanceof RaftQueue<?> handle ? intercepted(RaftQueue.class, handle) : result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                }));
     }
 
     private RawHttp receive(String parameters) throws IOException {
@@ -53,25 +76,40 @@ class UndeliveredResponsesTest {
     @Test
     void disconnectsBeforeResponseLoseNoMessage() throws IOException {
         List<String> sent = send(2_000);
+        var takes = new AtomicInteger();
         for (int i = 0; i < 60; i++) {
+            // A response that is written before the disconnect counts as delivered.
+            var disconnected = new CompletableFuture<Void>();
+            onTake = take -> {
+                takes.incrementAndGet();
+                return disconnected.thenCompose(unused -> take);
+            };
             receive("max=100").close();
+            disconnected.complete(null);
         }
-        await().until(() -> http.inFlightCount() == 0);
+
+        await().until(() -> takes.get() >= 60 && http.inFlightCount() == 0);
         await().until(() -> queue.size() == sent.size());
         assertThat(drained()).isEqualTo(sent);
     }
 
     @Test
     void halfClosedClientGetsItsResponse() throws IOException {
-        send(4);
-        try (RawHttp first = receive("max=1")) {
-            first.read(); // warm-up: a cold JVM is so slow that a client that half-closes would be rejected instead
-        }
+        send(3);
+        var closed = new CompletableFuture<Void>();
+        // Blocks the I/O thread, which would otherwise reject the client if the take lasted over 200 ms.
+        onTake = take -> {
+            CompletableFuture.allOf(take, closed).join();
+            return take;
+        };
+
         try (RawHttp halfClosed = receive("max=2")) {
             halfClosed.socket.shutdownOutput();
-            assertThat(halfClosed.read().text()).contains("\"m1\"", "\"m2\"");
+            closed.complete(null);
+
+            assertThat(halfClosed.read().text()).contains("\"m0\"", "\"m1\"");
         }
-        assertThat(drained()).containsExactly("m3");
+        assertThat(drained()).containsExactly("m2");
     }
 
     @Test

@@ -47,21 +47,26 @@ class ClusterBeansTest {
     @Test
     void beansReflectClusterState() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
+            cluster.awaitLeader();
             cluster.queue(1).send("a");
             for (int node = 1; node <= 3; node++) {
                 ObjectName queue = orders(node);
                 await().atMost(TIMEOUT).until(() -> server.isRegistered(queue));
                 await().atMost(TIMEOUT)
                         .until(() -> server.getAttribute(queue, "Depth").equals(1L));
-                assertThat(server.getAttribute(name(node), "Leader")).isEqualTo(ClusterFixture.id(leader));
-                assertThat(server.getAttribute(name(node), "Ready")).isEqualTo(true);
             }
-            await().atMost(TIMEOUT)
-                    .until(() -> server.getAttribute(name(leader), "Summary")
-                            .toString()
-                            .contains("Follower lag 0"));
-            assertThat(server.getAttribute(name(leader), "Role")).isEqualTo("Leader");
+            // Each node publishes its status periodically, and a pause may cause another election.
+            await().atMost(TIMEOUT).untilAsserted(() -> {
+                int current = cluster.awaitLeader();
+                for (int node = 1; node <= 3; node++) {
+                    assertThat(server.getAttribute(name(node), "Leader")).isEqualTo(ClusterFixture.id(current));
+                    assertThat(server.getAttribute(name(node), "Ready")).isEqualTo(true);
+                }
+                assertThat(server.getAttribute(name(current), "Summary").toString())
+                        .contains("Follower lag 0");
+                assertThat(server.getAttribute(name(current), "Role")).isEqualTo("Leader");
+            });
+            int leader = cluster.awaitLeader();
             assertThat((double) server.getAttribute(name(1), "CommitP99Millis")).isPositive();
             assertThat((long) server.getAttribute(name(leader), "DiskFreeBytes"))
                     .isPositive();
@@ -143,8 +148,12 @@ class ClusterBeansTest {
             assertThat(invoke("remove", "node02")).isEqualTo("node02 is no member any more");
             await().atMost(TIMEOUT)
                     .until(() -> server.getAttribute(name(1), "Summary").equals("node01 Leader*"));
-            assertThat(events.stream().map(Notification::getMessage).collect(Collectors.joining("; ")))
-                    .contains("members are node01=" + cluster.raftAddress(1) + ", node02=" + cluster.raftAddress(2));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(events.stream()
+                                    .map(Notification::getMessage)
+                                    .collect(Collectors.joining("; ")))
+                            .contains("members are node01=" + cluster.raftAddress(1) + ", node02="
+                                    + cluster.raftAddress(2)));
         }
     }
 

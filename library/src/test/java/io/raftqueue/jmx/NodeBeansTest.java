@@ -117,7 +117,11 @@ class NodeBeansTest {
     @Test
     void ratesAreAvailableOnFirstRead() throws Exception {
         lone.queue().send("a");
-        await().until(() -> names().contains(ORDERS));
+        await().until(() -> {
+            synchronized (beans) { // held from a bean's registration until its first sample
+                return names().contains(ORDERS);
+            }
+        });
         lone.queue().sendAll(List.of("b", "c", "d"));
         lone.queue().poll();
         assertThat((Double) attribute(ORDERS, "SentPerSecond")).isPositive();

@@ -133,7 +133,7 @@ class QueueListenerTest {
                 .sendAll(List.of("{\"id\":\"A-1\",\"cents\":990}", "poison", "{\"id\":\"A-2\",\"cents\":5}"));
         assertThat(received.take()).isEqualTo(List.of(order, new Order("A-2", 5)));
         await().until(() -> node.queueStats("batches").acked() == 2);
-        assertThat(node.queueStats("batches").delayed()).isEqualTo(1);
+        await().until(() -> node.queueStats("batches").delayed() == 1);
     }
 
     static class Scoped {

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Tls;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.NodeTls;
+import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,6 +80,28 @@ class ConnectionPoolTest {
                 ended.incrementAndGet();
             }
         });
+    }
+
+    /** Pools a connection and returns the server's end, so that a short timeout cannot expire while connecting. */
+    private Socket connect() throws Exception {
+        var response = threads.submit(() -> get());
+        Socket client = server.accept();
+        respond(client, HELLO);
+        assertThat(response.get()).isEqualTo("hello");
+        return client;
+    }
+
+    private static void respond(Socket client, String bytes) throws IOException {
+        ResponseHead.line(client.getInputStream());
+        ResponseHead.fields(client.getInputStream());
+        client.getOutputStream().write(bytes.getBytes(ISO_8859_1));
+    }
+
+    private void assertStalledResponseTimesOut(ThrowingCallable request) throws Exception {
+        try (Socket client = connect()) {
+            FaultProxy.startDaemon(() -> respond(client, "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello"));
+            assertThatThrownBy(request).isInstanceOf(SocketTimeoutException.class);
+        }
     }
 
     private String get(ConnectionPool from, int progressTimeout, int serverWait) throws IOException {
@@ -133,22 +157,24 @@ class ConnectionPoolTest {
     }
 
     @Test
-    void eitherTimeoutEndsStalledResponse() {
-        respondWith("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhello", false);
-        assertThatThrownBy(() -> get(pool, 100, LONG_TIMEOUT_MILLIS)).isInstanceOf(SocketTimeoutException.class);
-        assertThatThrownBy(() -> {
-                    try (ClientResponse response = pool.sendWithin(GET, 1_000)) {
-                        response.readAllBytes();
-                    }
-                })
-                .isInstanceOf(SocketTimeoutException.class);
+    void eitherTimeoutEndsStalledResponse() throws Exception {
+        assertStalledResponseTimesOut(() -> get(pool, 100, LONG_TIMEOUT_MILLIS));
+        assertStalledResponseTimesOut(() -> {
+            try (ClientResponse response = pool.sendWithin(GET, 1_000)) {
+                response.readAllBytes();
+            }
+        });
     }
 
     @Test
-    void blockedWriteTimesOut() {
+    void blockedWriteTimesOut() throws Exception {
         var large = new HttpRequest("POST", "/", List.of(), new byte[32 << 20]);
-        assertThatThrownBy(() -> pool.sendWithin(large, 1_000)).isInstanceOf(SocketTimeoutException.class);
-        assertThatThrownBy(() -> pool.send(large, 300, 0)).isInstanceOf(SocketTimeoutException.class);
+        try (Socket unused = connect()) {
+            assertThatThrownBy(() -> pool.sendWithin(large, 1_000)).isInstanceOf(SocketTimeoutException.class);
+        }
+        try (Socket unused = connect()) {
+            assertThatThrownBy(() -> pool.send(large, 300, 0)).isInstanceOf(SocketTimeoutException.class);
+        }
     }
 
     @Test

@@ -58,6 +58,11 @@ class RequestTimeoutTest {
         }
     }
 
+    /** Pools a connection, so that a short timeout cannot expire while connecting, which is another error. */
+    private static void connect(ConnectionPool pool) throws IOException {
+        post(pool, 0, 60_000, 0);
+    }
+
     @Test
     void slowUploadSucceeds() throws IOException {
         try (var server = StubServer.responding("done");
@@ -99,12 +104,13 @@ class RequestTimeoutTest {
         try (var server = StubServer.responding("done");
                 var link = new FaultProxy(server.address());
                 var pool = pool(link.address())) {
+            connect(pool);
             link.freeze();
             assertThatThrownBy(() -> post(pool, bytes, SHORT_TIMEOUT_MILLIS, 0))
                     .isInstanceOf(SocketTimeoutException.class);
             assertThat(link.count(FaultProxy.Fault.NONE))
-                    .as("the request and one probe")
-                    .isLessThanOrEqualTo(2);
+                    .as("both requests and one probe")
+                    .isLessThanOrEqualTo(3);
         }
     }
 
@@ -113,6 +119,8 @@ class RequestTimeoutTest {
         try (var server = new StubServer(
                         (request, out) -> out.write(request.bodyBytes() > 0 ? new byte[0] : StubServer.ok("")));
                 var pool = pool(server.address())) {
+            connect(pool);
+
             assertThatThrownBy(() -> post(pool, 100_000, SHORT_TIMEOUT_MILLIS, 0))
                     .isInstanceOf(SocketTimeoutException.class);
         }
@@ -122,6 +130,10 @@ class RequestTimeoutTest {
     @ValueSource(strings = {"HTTP/1.1 200 OK\r\nA: ", "HTTP/1.1 200 OK\r\nContent-Length: 100000\r\n\r\n"})
     void drippingResponseTimesOut(String beginning) throws IOException {
         try (var server = new StubServer((request, out) -> {
+                    if (request.bodyBytes() == 0) {
+                        out.write(StubServer.ok(""));
+                        return;
+                    }
                     out.write(beginning.getBytes(ISO_8859_1));
                     while (true) {
                         out.write('x');
@@ -129,7 +141,9 @@ class RequestTimeoutTest {
                     }
                 });
                 var pool = pool(server.address())) {
-            assertThatThrownBy(() -> post(pool, 0, SHORT_TIMEOUT_MILLIS, 0)).isInstanceOf(SocketTimeoutException.class);
+            connect(pool);
+
+            assertThatThrownBy(() -> post(pool, 1, SHORT_TIMEOUT_MILLIS, 0)).isInstanceOf(SocketTimeoutException.class);
         }
     }
 
@@ -147,7 +161,7 @@ class RequestTimeoutTest {
         var received = new CountDownLatch(1);
         try (var server = new StubServer((request, out) -> received.countDown());
                 var pool = pool(server.address())) {
-            var poll = new FutureTask<>(() -> post(pool, 0, TIMEOUT_MILLIS, Long.MAX_VALUE));
+            var poll = new FutureTask<>(() -> post(pool, 0, 60_000, Long.MAX_VALUE));
             var thread = new Thread(poll);
             thread.start();
             received.await();
