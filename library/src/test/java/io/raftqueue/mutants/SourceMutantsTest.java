@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.raftqueue.mutants.MutatedLibrary.Change;
+import io.raftqueue.simulation.AwaitilityDefaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -187,9 +188,9 @@ class SourceMutantsTest {
     }
 
     @AfterEach
-    void restoreLogging() {
+    void restoreDefaults() {
         logger.setLevel(level);
-        Awaitility.reset();
+        AwaitilityDefaults.apply();
     }
 
     @ParameterizedTest

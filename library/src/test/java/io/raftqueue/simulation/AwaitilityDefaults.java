@@ -16,6 +16,11 @@ public final class AwaitilityDefaults implements BeforeAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) {
+        apply();
+    }
+
+    /** Sets the defaults, for example after a test has changed them. */
+    public static void apply() {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
         Awaitility.setDefaultPollInterval(IterativePollInterval.iterative(AwaitilityDefaults::next, MIN_INTERVAL));
     }
