@@ -6,11 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.wire.ByteParts;
+import io.raftqueue.simulation.FreePorts;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -68,10 +68,7 @@ class FirstFrameTest {
 
     @Test
     void aMembersFirstFrameDoesNotNeedTheBudgetOfNonMembers() throws Exception {
-        InetSocketAddress at;
-        try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            at = (InetSocketAddress) free.getLocalSocketAddress();
-        }
+        var at = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.one());
         var receiver = new Receiver();
         var port = new PeerPort(at, null, receiver, Thread::start);
         List<Socket> open = new ArrayList<>();

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.simulation.FreePorts;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -56,10 +56,7 @@ class ClusterClientTest {
     @Test
     void failsOverWhenServerIsDownOrUnavailable() throws Exception {
         var requests = new AtomicInteger();
-        HostPort down;
-        try (var closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            down = new HostPort("127.0.0.1", closed.getLocalPort());
-        }
+        var down = new HostPort("127.0.0.1", FreePorts.one());
         String noLeader = "{\"type\":\"urn:raftqueue:not-applied:no-leader\"}";
         ClusterClient client = client(down, server(requests, 503, noLeader), server(requests, 201, "{\"id\":\"7\"}"));
 

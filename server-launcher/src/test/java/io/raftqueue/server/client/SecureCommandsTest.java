@@ -10,6 +10,7 @@ import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.secrets.CertificateDirectory;
 import io.raftqueue.server.secrets.Host;
+import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -112,7 +113,7 @@ class SecureCommandsTest {
             node.queue("orders", String.class).sendAll(List.of("a", "b"));
             CompletableFuture<CommandRun> work;
             String address;
-            try (HttpAdapter http = https(node, "127.0.0.1:0", "old")) {
+            try (HttpAdapter http = https(node, "127.0.0.1:" + FreePorts.one(), "old")) {
                 address = http.address();
                 var environment =
                         Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", address, "RAFTQUEUE_CA", ca.toString());
