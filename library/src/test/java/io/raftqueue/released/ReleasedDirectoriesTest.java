@@ -213,6 +213,8 @@ class ReleasedDirectoriesTest {
 
     /** Leases until it gets the message with this id, then releases the others. */
     private static Delivery<Order> lease(RaftQueue<Order> orders, long id) throws InterruptedException {
+        // With the recorded setting of one second, leases would expire while the test holds them.
+        orders.configure(settings -> settings.lease(Duration.ofHours(1)));
         List<Delivery<Order>> others = new ArrayList<>();
         while (true) {
             Delivery<Order> next = orders.lease(Duration.ofSeconds(10));

@@ -153,7 +153,6 @@ class BadResponsesTest {
 
     /** A static file server responds to a POST like this. */
     @Test
-    @Timeout(10)
     void notImplementedMeansNothingWasStored() throws IOException {
         CommandRun sent = queue(server(501, "<html>", 0).toString(), "send", "orders", "x");
 

@@ -7,6 +7,7 @@ import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.DeliveryCommand;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -34,30 +36,53 @@ class RealNetworksTest extends ProxiedNodeFixture {
     @TempDir
     Path directory;
 
-    /** One request per message would take longer than the lease to extend them all. */
+    /** On a slow link, one request per message would take longer than the lease to extend them all. */
     @Test
-    void workExtendsAllLeasesTogether() throws IOException {
+    void workExtendsAllLeasesTogether() throws Exception {
         queue.configure(settings -> settings.maxDeliveries(2));
         queue.sendAll(numbers(60));
-        Path runs = directory.resolve("runs");
+        Path runs = Files.createFile(directory.resolve("runs"));
+        Path busy = Files.createFile(directory.resolve("busy"));
+        var extensions = new AtomicInteger();
+        Set<String> extended = ConcurrentHashMap.newKeySet();
         onEveryRequest(request -> {
             Thread.sleep(100); // the round trip
-            return forward(request);
+            String response = forward(request);
+            if (applying(DeliveryCommand.Extend.class).test(request)) {
+                extensions.incrementAndGet();
+                for (var command : apply(request).batch().commands()) {
+                    if (command instanceof DeliveryCommand.Extend extend) {
+                        extend.deliveries().forEach(delivery -> extended.add(Long.toString(delivery.id())));
+                    }
+                }
+            }
+            return response;
         });
 
-        run(
+        var work = CompletableFuture.supplyAsync(() -> run(
                 "work",
                 name,
                 "--parallel=200",
-                "--lease=3s",
+                "--lease=12s",
                 "--until-empty",
                 "--",
                 "sh",
                 "-c",
-                "echo $MESSAGE_ID >> \"$0\"; exec sleep 6",
-                runs.toString());
+                "echo $MESSAGE_ID >> \"$0\"; while [ -e \"$1\" ]; do sleep 1; done",
+                runs.toString(),
+                busy.toString()));
+        try {
+            await().atMost(Duration.ofSeconds(45))
+                    .untilAsserted(() ->
+                            assertThat(Files.readAllLines(runs)).isNotEmpty().isSubsetOf(Set.copyOf(extended)));
+        } finally {
+            Files.delete(busy);
+        }
 
+        assertThat(work.get().code()).isZero();
+        assertThat(extensions).as("requests that extend leases").hasValueBetween(1, 20);
         assertThat(Files.readAllLines(runs)).hasSize(60).doesNotHaveDuplicates();
+        assertThat(node.queueStats(name).failed()).as("expired leases").isZero();
         assertThat(node.queueStats(name).acked()).isEqualTo(60);
     }
 
