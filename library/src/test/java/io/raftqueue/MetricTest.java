@@ -29,6 +29,7 @@ class MetricTest {
     @Tag("slow")
     void registryFollowsCreatedAndDeletedQueues() throws Exception {
         try (RaftNode node = RaftNode.temporary()) {
+            node.awaitReady(Duration.ofSeconds(60)); // counters start only then
             node.queue("first", PayloadCodec.string()).send("a");
             Runnable removed = Metric.follow(node, this::register, registry::remove);
             assertThat(registry.get("raftqueue_queue_depth[queue, first]").value())

@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.ClusterFixture;
@@ -74,7 +75,7 @@ class SnippetsTest {
             RaftQueue<String> mails = node.queue("mails", PayloadCodec.string());
             mails.send("received A-1");
             assertThat(node.queues()).extracting(QueueStats::depth).containsExactly(1L, 1L);
-            assertThat(node.status().ready()).isTrue();
+            await().until(() -> node.status().ready());
             mails.close(); // closes only the handle
             assertThat(mails.node()).isSameAs(node);
             assertThat(orders.size()).isEqualTo(1);

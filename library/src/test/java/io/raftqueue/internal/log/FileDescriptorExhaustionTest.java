@@ -33,6 +33,8 @@ class FileDescriptorExhaustionTest {
                         "-c",
                         "ulimit -n 200 && exec \"$0\" \"$@\"",
                         java,
+                        // Otherwise the JIT opens cgroup files at any time, and so frees a descriptor later.
+                        "-XX:-UseDynamicNumberOfCompilerThreads",
                         "-cp",
                         System.getProperty("java.class.path"),
                         ExhaustedProcess.class.getName(),

@@ -157,6 +157,9 @@ class LostDirectoryScenariosTest {
             RaftNode first = cluster.bootstrap();
             cluster.startAt(2, builder -> builder.join(cluster.raftAddress(1)));
             cluster.startAt(3, builder -> builder.join(cluster.raftAddress(1)));
+            // The others can elect a leader only if the last promotion has reached them.
+            awaitVoters(cluster.node(2), 3);
+            awaitVoters(cluster.node(3), 3);
             awaitVoters(first, 3);
             cluster.kill(1);
             wipe(cluster.directory(1));
@@ -207,7 +210,7 @@ class LostDirectoryScenariosTest {
             cluster.bootstrap();
             for (int node = 2; node <= 3; node++) {
                 cluster.startAt(node, builder -> builder.join(cluster.raftAddress(1)));
-                awaitVoters(cluster.node(1), node);
+                awaitVoters(cluster.node(node), node);
             }
             for (int node = 1; node <= 3; node++) {
                 cluster.kill(node);

@@ -46,7 +46,7 @@ class StaleCommandLineScenariosTest {
         cluster.bootstrap();
         for (int node = 2; node <= 3; node++) {
             cluster.startAt(node, builder -> builder.join(cluster.raftAddress(1)));
-            awaitVoters(cluster.node(1), node);
+            awaitVoters(cluster.node(node), node);
         }
         cluster.queue(1).send("kept");
     }
@@ -140,6 +140,7 @@ class StaleCommandLineScenariosTest {
     @Test
     void survivorReportsWhoseDataIsMissing() throws Exception {
         cluster = ClusterFixture.started(directory, 3);
+        awaitVoters(cluster.node(3), 3);
         for (int node : List.of(1, 2, 3)) {
             cluster.stop(node);
         }

@@ -21,7 +21,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -237,7 +239,16 @@ class RaftPortAuthenticationTest {
         socket.setSSLParameters(parameters);
         socket.getOutputStream().write(Frames.greeting(7));
         assertThat(socket.getInputStream().read()).isPositive();
+        await().until(() -> isWaitingForFrames(socket));
         return socket;
+    }
+
+    /** The node sends its first keepalive before it has processed the greeting, which decides what is replaced. */
+    private static boolean isWaitingForFrames(Socket socket) {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread -> thread.getKey().getName().matches("raftqueue-from-.*:" + socket.getLocalPort()))
+                .flatMap(thread -> Stream.of(thread.getValue()))
+                .anyMatch(frame -> frame.getMethodName().equals("readLength"));
     }
 
     private static boolean isClosedByPeer(Socket socket) throws IOException {
@@ -256,8 +267,10 @@ class RaftPortAuthenticationTest {
         byte[] beginning = {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3};
         var open = new ConcurrentLinkedQueue<Socket>();
         var done = new AtomicBoolean();
+        var connects = new Semaphore(200);
         Thread flooder = new Thread(() -> {
             while (!done.get()) {
+                connects.acquireUninterruptibly();
                 try {
                     Socket socket = new Socket(InetAddress.getByName("localhost"), port);
                     open.add(socket);
@@ -276,11 +289,15 @@ class RaftPortAuthenticationTest {
             SSLContext member = context(SHOP.member("node02"));
             int accepted = 0;
             for (int i = 0; i < 20; i++) {
+                // The port stays full. More connections during one handshake would evict it as the oldest.
+                connects.drainPermits();
+                connects.release(PeerPort.MAX_INBOUND / 2);
                 accepted += isAccepted(dial(member)) ? 1 : 0;
             }
             assertThat(accepted).isGreaterThan(15);
         } finally {
             done.set(true);
+            connects.release();
             flooder.join();
             for (Socket socket : open) {
                 socket.close();

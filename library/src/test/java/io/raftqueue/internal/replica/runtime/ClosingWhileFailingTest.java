@@ -8,6 +8,7 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
 import io.raftqueue.internal.queue.Command;
@@ -161,12 +162,14 @@ class ClosingWhileFailingTest {
                     ReplicasFixture.freeAddresses(1).get(0),
                     List.of());
             CompletableFuture<?> caller = CompletableFuture.runAsync(() -> {
-                CompletableFuture<Void> call;
+                // If the Raft thread is late, this loop reaches the limit of waiting calls first.
+                Throwable failure;
                 do {
-                    call = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1)));
-                } while (!call.isCompletedExceptionally());
-                call.handle((done, failure) -> exceptionTypes.add(failure.getClass()))
-                        .join();
+                    failure = replica.readBarrier(ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
+                            .handle((done, e) -> e)
+                            .getNow(null);
+                } while (failure == null || failure instanceof OverloadedException);
+                exceptionTypes.add(failure.getClass());
             });
             CoreProbe.environment(replica.core).raftThread().accept(() -> {
                 throw new IllegalStateException("broken while it is called");

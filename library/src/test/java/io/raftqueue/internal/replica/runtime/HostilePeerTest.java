@@ -1,9 +1,7 @@
 package io.raftqueue.internal.replica.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.MemberStatus;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
@@ -35,7 +33,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -128,10 +125,7 @@ class HostilePeerTest {
                         CoreProbe.environment(replicas.replica(i).core).self().incarnation());
                 replicas.send(i, "before").join();
             }
-            // A member that is in contact cannot be impersonated.
-            await().until(() -> IntStream.rangeClosed(1, 3)
-                    .allMatch(
-                            i -> replicas.replica(i).status().members().stream().allMatch(MemberStatus::reachable)));
+            replicas.awaitContact();
             cluster = CoreProbe.membership(replicas.replica(leader).core)
                     .cluster()
                     .id();

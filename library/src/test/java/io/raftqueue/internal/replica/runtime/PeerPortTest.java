@@ -181,6 +181,8 @@ class PeerPortTest {
     @Test
     void nonMemberCannotChangeTerm() throws IOException {
         try (var cluster = new ReplicasFixture(directory, 3)) {
+            cluster.awaitContact();
+            String replyAddress = ReplicasFixture.freeAddresses(1).get(0);
             long term = term(cluster, cluster.awaitLeader());
             UUID clusterId =
                     CoreProbe.membership(cluster.replica(1).core).cluster().id();
@@ -200,7 +202,7 @@ class PeerPortTest {
                             try (Socket socket = dial(cluster, i)) {
                                 socket.getOutputStream()
                                         .write(withGreeting(frame(PeerCodec.encode(new Envelope(
-                                                clusterId, sender, "node0" + i, "localhost:1", to, message)))));
+                                                clusterId, sender, "node0" + i, replyAddress, to, message)))));
                             }
                         }
                     }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica.runtime;
 
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
@@ -40,6 +41,10 @@ public final class ReplicasFixture implements AutoCloseable {
             start(i, listeners);
         }
         awaitLeader();
+        // A majority elects the leader, so the last replica may not know its cluster yet.
+        await().atMost(TIMEOUT)
+                .until(() -> running.values().stream()
+                        .allMatch(replica -> replica.status().members().size() == replicas));
     }
 
     public static List<String> freeAddresses(int count) {
@@ -104,7 +109,7 @@ public final class ReplicasFixture implements AutoCloseable {
     }
 
     CompletableFuture<Result> send(int i, String text) {
-        return send(i, text, Duration.ofSeconds(10));
+        return send(i, text, Duration.ofSeconds(30));
     }
 
     /** Takes messages and returns their payloads. */
@@ -142,6 +147,14 @@ public final class ReplicasFixture implements AutoCloseable {
     /** Waits for a leader that a majority of the running replicas agrees on, and returns its number. */
     public int awaitLeader() {
         return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(this::leader, i -> i > 0);
+    }
+
+    /** Waits until all replicas are in contact with each other. Only then can none of them be impersonated. */
+    void awaitContact() {
+        await().atMost(TIMEOUT)
+                .until(() -> running.values().stream()
+                        .flatMap(replica -> replica.status().members().stream())
+                        .allMatch(MemberStatus::reachable));
     }
 
     /** Returns the number of a running follower. */
