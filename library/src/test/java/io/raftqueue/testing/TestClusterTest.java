@@ -2,6 +2,7 @@ package io.raftqueue.testing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -31,6 +32,7 @@ class TestClusterTest {
             Set<String> handled = ConcurrentHashMap.newKeySet();
             RaftQueue<String> orders = orders(cluster.node(other));
             orders.send("a");
+            cluster.node(1).awaitReady(TIMEOUT); // awaitHandled reads from this node, which may have joined last
             assertThatThrownBy(() -> cluster.awaitHandled(Duration.ofMillis(20)))
                     .isInstanceOf(AssertionError.class)
                     .hasMessage("not handled after 20ms: queue orders has 1 ready, 0 leased, 0 delayed, 0 dead");
@@ -45,7 +47,8 @@ class TestClusterTest {
             assertThat(handled).containsExactlyInAnyOrder("a", "b", "c", "d");
 
             RaftHandle handle = restarted.unwrap(RaftHandle.class);
-            assertThat(handle.currentTerm()).isEqualTo(restarted.status().term());
+            await().untilAsserted(() -> assertThat(handle.currentTerm())
+                    .isEqualTo(restarted.status().term()));
             assertThatThrownBy(() -> restarted.unwrap(String.class))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("org.jgroups.raft.RaftHandle");

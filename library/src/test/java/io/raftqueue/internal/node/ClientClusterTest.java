@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -102,7 +103,9 @@ class ClientClusterTest {
         queue.send("before");
 
         ownHttp.close();
-        assertThatThrownBy(() -> queue.withTimeout(SHORT).send("during")).isInstanceOf(NoLeaderException.class);
+        // The outcome is unknown if a retry is under way at the deadline.
+        assertThatThrownBy(() -> queue.withTimeout(SHORT).send("during"))
+                .isInstanceOfAny(NoLeaderException.class, OutcomeUnknownException.class);
         serve(own, address);
         queue.send("after");
 

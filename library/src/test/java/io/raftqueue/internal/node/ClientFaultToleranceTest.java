@@ -132,7 +132,7 @@ class ClientFaultToleranceTest {
             await().atMost(Duration.ofSeconds(90)).until(() -> handled.size() + taken.size() == sent.size());
             killAndRestart(cluster.awaitLeader());
             await().atMost(Duration.ofSeconds(90)).until(() -> queue().size() == 0);
-            assertThat(worker.running()).isZero();
+            await().until(() -> worker.running() == 0);
         }
         handled.addAll(taken);
         assertThat(handled).isEqualTo(sent);

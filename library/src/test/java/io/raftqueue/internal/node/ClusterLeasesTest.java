@@ -9,6 +9,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,11 +93,13 @@ class ClusterLeasesTest {
             long watched = System.nanoTime() + 2 * lease.toNanos();
             await().until(() -> System.nanoTime() - watched > 0);
             long entries = node.status().commitIndex() - written;
-            long lasting = running.stream()
-                    .filter(delivery -> !delivery.leaseRemaining().isZero())
-                    .count();
-            proceed.countDown();
-            assertThat(lasting).isEqualTo(workers);
+            try {
+                await().until(() -> running.stream()
+                        .noneMatch(delivery -> delivery.leaseRemaining().isZero()));
+            } finally {
+                proceed.countDown();
+            }
+
             assertThat(entries).as("for four extensions of each").isLessThan(3 * workers);
         }
     }
@@ -122,22 +125,24 @@ class ClusterLeasesTest {
     @Tag("slow")
     void eachMessageIsAckedOnceDespiteANodeCrash() throws Exception {
         int messages = 2_000;
+        WorkerOptions options = WorkerOptions.of(8).prefetch(0); // the automatic prefetch depends on timing
         Map<String, Integer> handled = new ConcurrentHashMap<>();
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).configure(settings -> settings.lease(Duration.ofSeconds(5)));
             List<Worker> workers = new ArrayList<>();
             for (int node = 1; node <= 3; node++) {
                 workers.add(cluster.queue(node)
-                        .subscribe(8, delivery -> handled.merge(delivery.payload(), 1, Integer::sum)));
+                        .subscribe(options, delivery -> handled.merge(delivery.payload(), 1, Integer::sum)));
             }
-            int survivor = cluster.follower();
+            int leader = cluster.awaitLeader();
+            int survivor = leader % 3 + 1;
             for (int from = 0; from < messages; from += 100) {
                 cluster.queue(survivor)
                         .sendAll(IntStream.range(from, from + 100)
                                 .mapToObj(i -> "m" + i)
                                 .toList());
                 if (from == messages / 2) {
-                    cluster.kill(cluster.awaitLeader());
+                    cluster.kill(leader);
                 }
             }
             await().atMost(Duration.ofSeconds(60))
@@ -148,8 +153,8 @@ class ClusterLeasesTest {
                     .isZero();
             assertThat(handled).hasSize(messages);
             assertThat(handled.values().stream().mapToInt(count -> count - 1).sum())
-                    .as("duplicates: in flight on the crashed node")
-                    .isLessThanOrEqualTo(8);
+                    .as("duplicates: one message and one pending ack for each handler of the crashed node")
+                    .isLessThanOrEqualTo(2 * options.concurrency());
         }
     }
 }

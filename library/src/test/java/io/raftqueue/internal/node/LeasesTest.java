@@ -136,9 +136,10 @@ class LeasesTest {
             fixture.replica.advanceTime(Duration.ofSeconds(2));
         }
         queue.configure(settings -> settings.timeToLive(Duration.ZERO));
-        assertFailsPartway(
-                () -> queue.deadLetters().requeueFirst(21_000), "10000 dead letters of queue orders were requeued");
-        assertFailsPartway(() -> queue.deadLetters().purge(), "10000 dead letters of queue orders were deleted");
+        // A client retries until its timeout.
+        DeadLetters<String> dead = queue.withTimeout(Duration.ofSeconds(5)).deadLetters();
+        assertFailsPartway(() -> dead.requeueFirst(21_000), "10000 dead letters of queue orders were requeued");
+        assertFailsPartway(dead::purge, "10000 dead letters of queue orders were deleted");
         assertThat(queue.deadLetters().size()).isEqualTo(1_000);
     }
 

@@ -40,6 +40,7 @@ class ManyCallersStressTest {
     private final List<CompletableFuture<?>> sends = new ArrayList<>();
     private final Set<Integer> sent = ConcurrentHashMap.newKeySet();
     private final List<CompletableFuture<?>> calls = new ArrayList<>();
+    private final List<CompletableFuture<?>> callbacks = new ArrayList<>();
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
@@ -73,7 +74,7 @@ class ManyCallersStressTest {
             fixture.replica.release();
             sends.forEach(send -> send.handle((id, failure) -> null).join());
             other.close(); // fails the callers that would wait forever
-            await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
+            await().until(() -> callbacks.stream().allMatch(CompletableFuture::isDone));
             await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
             for (Integer rest = handle.poll(); rest != null; rest = handle.poll()) {
                 handled.add(rest);
@@ -98,7 +99,7 @@ class ManyCallersStressTest {
         boolean returnsMessages = calls.size() % 11 == 0;
         CompletableFuture<TakenMessages<Integer>> call = queue.pollAsync(max, wait);
         calls.add(call);
-        var unused = call.whenComplete((taken, failure) -> {
+        callbacks.add(call.whenComplete((taken, failure) -> {
             if (taken != null && returnsMessages) {
                 var unusedBack = taken.putBack();
             } else if (taken != null) {
@@ -106,7 +107,7 @@ class ManyCallersStressTest {
             } else if (!call.isCancelled() && !(failure instanceof RaftQueueException)) {
                 unexpectedErrors.add(failure);
             }
-        });
+        }));
     }
 
     private static void injectFault(InMemoryReplica replica, int kind) {

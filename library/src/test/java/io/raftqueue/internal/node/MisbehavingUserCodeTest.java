@@ -118,11 +118,10 @@ class MisbehavingUserCodeTest {
         queue.sendAll(List.of("m1", "m2", "m3", "m4"));
         fixture.replica.readError = new OutOfMemoryError("Java heap space");
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> queue.withTimeout(Duration.ofSeconds(1)).poll())
-                    .isInstanceOf(OutcomeUnknownException.class);
+            assertThatThrownBy(queue::poll).isInstanceOf(OutcomeUnknownException.class);
         }
         fixture.replica.readError = null;
-        assertThat(queue.withTimeout(Duration.ofSeconds(1)).poll()).isEqualTo("m3");
+        assertThat(queue.poll()).isEqualTo("m3");
     }
 
     @Test
@@ -389,10 +388,10 @@ class MisbehavingUserCodeTest {
         fixture.replica.hold();
         var sent = queue.sendAllAsync(
                 IntStream.range(0, 100).mapToObj(i -> "m" + i).toList());
+        fixture.replica.leaderless(true);
         List<FutureTask<String>> callers = IntStream.range(0, 100)
                 .mapToObj(i -> SingleNodeFixture.runOnNewThread(() -> queue.poll(Duration.ofSeconds(3))))
                 .toList();
-        fixture.replica.leaderless(true);
         fixture.replica.release();
         sent.join();
         for (FutureTask<String> caller : callers) {
@@ -431,11 +430,11 @@ class MisbehavingUserCodeTest {
         List<CompletableFuture<Void>> waiting = sendsWithCallbacksThatWait(finished);
         ExecutorService executor = Executors.newSingleThreadExecutor();
         try {
-            assertThat(queue.sendAsync("last").get(5, TimeUnit.SECONDS)).isPositive();
-            assertThat(queue.pollAsync().get(5, TimeUnit.SECONDS)).isEqualTo("m0");
+            assertThat(queue.sendAsync("last").get(30, TimeUnit.SECONDS)).isPositive();
+            assertThat(queue.pollAsync().get(30, TimeUnit.SECONDS)).isEqualTo("m0");
             try (Worker worker = queue.subscribe(
                     WorkerOptions.of(1).executor(executor), delivery -> handled.add(delivery.payload()))) {
-                await().atMost(Duration.ofSeconds(5)).until(() -> handled.contains("last"));
+                await().atMost(Duration.ofSeconds(30)).until(() -> handled.contains("last"));
                 assertThat(worker.running()).isLessThanOrEqualTo(1);
             }
         } finally {

@@ -34,6 +34,9 @@ import org.junit.jupiter.api.Timeout;
 class PutBackTest {
     private static final Duration LONG = Duration.ofHours(1);
 
+    /** {@link CallbackThreads} gradually adds up to 256 threads, so some of this many blocking handlers never start. */
+    private static final int MORE_THAN_THREADS = 300 + Runtime.getRuntime().availableProcessors();
+
     private final SingleNodeFixture fixture = new SingleNodeFixture(10_000);
     private final InMemoryReplica replica = fixture.replica;
     private final RaftQueue<String> queue = fixture.queue();
@@ -162,10 +165,11 @@ class PutBackTest {
         replica.full(true);
         replica.release();
         await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
-        assertThatThrownBy(() -> queue.withTimeout(Duration.ofMillis(300)).poll())
-                .isInstanceOf(StorageFullException.class)
+        await().untilAsserted(() -> assertThatThrownBy(
+                        () -> queue.withTimeout(Duration.ofMillis(300)).poll())
+                .isInstanceOf(StorageFullException.class) // once the first attempt to return it has failed
                 .hasMessageContaining("are being returned")
-                .hasMessageContaining("no room");
+                .hasMessageContaining("no room"));
         replica.full(false);
         await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
         assertThat(queue.poll()).isEqualTo("patience");
@@ -225,31 +229,31 @@ class PutBackTest {
 
     @Test
     void closeReturnsMessagesOfUnstartedHandlers() {
-        queue.sendAll(messages(50));
-        List<CompletableFuture<String>> handled = slowHandlers(50);
-        await().until(() -> replica.bodiesRead.size() == 50);
+        queue.sendAll(messages(MORE_THAN_THREADS));
+        List<CompletableFuture<String>> handled = slowHandlers(MORE_THAN_THREADS);
+        await().until(() -> replica.bodiesRead.size() == MORE_THAN_THREADS);
         fixture.close();
         handlersProceed.countDown();
         long delivered = handled.stream()
                 .filter(future ->
                         future.handle((message, failure) -> failure == null).join())
                 .count();
-        assertThat(delivered).isBetween(1L, 49L);
-        assertThat(replica.queueStats("orders").depth()).isEqualTo(50 - delivered);
-        assertThatThrownBy(handled.get(49)::join).hasCauseInstanceOf(ClosedException.class);
+        assertThat(delivered).isBetween(1L, MORE_THAN_THREADS - 1L);
+        assertThat(replica.queueStats("orders").depth()).isEqualTo(MORE_THAN_THREADS - delivered);
+        assertThatThrownBy(handled.get(MORE_THAN_THREADS - 1)::join).hasCauseInstanceOf(ClosedException.class);
     }
 
     /** Without a leader the messages cannot be returned, and the node does not wait forever. */
     @Test
     void failedPutBackIsOutcomeUnknown() {
-        queue.sendAll(messages(50));
-        List<CompletableFuture<String>> handled = slowHandlers(50);
-        await().until(() -> replica.bodiesRead.size() == 50);
+        queue.sendAll(messages(MORE_THAN_THREADS));
+        List<CompletableFuture<String>> handled = slowHandlers(MORE_THAN_THREADS);
+        await().until(() -> replica.bodiesRead.size() == MORE_THAN_THREADS);
         replica.leaderless(true);
         fixture.close();
         handlersProceed.countDown();
         assertThat(replica.queueStats("orders").depth()).isZero();
-        assertThatThrownBy(handled.get(49)::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(handled.get(MORE_THAN_THREADS - 1)::join).hasCauseInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test

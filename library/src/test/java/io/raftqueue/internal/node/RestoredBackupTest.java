@@ -99,7 +99,7 @@ class RestoredBackupTest {
                 cluster.node(node).awaitReady(TIMEOUT);
                 for (int i = 0; i < 5; i++) {
                     sent.add("after " + node + " " + i);
-                    cluster.queue(node).withTimeout(Duration.ofSeconds(5)).send("after " + node + " " + i);
+                    cluster.queue(node).withTimeout(TIMEOUT).send("after " + node + " " + i);
                 }
             }
             assertThat(drained(cluster.queue(3))).containsAll(sent);

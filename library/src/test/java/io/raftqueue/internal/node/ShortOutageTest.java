@@ -57,6 +57,7 @@ class ShortOutageTest {
             for (int i = 0; i < BACKLOG; i++) {
                 old.send(new byte[MEGABYTE]);
             }
+            cluster.node(offline).awaitReady(Duration.ofSeconds(60)); // catches up with the backlog
             cluster.stop(offline);
             sendAndTakeFor(Duration.ofSeconds(10), cluster.node(leader).queue("busy", PayloadCodec.bytes()));
             cluster.start(offline);

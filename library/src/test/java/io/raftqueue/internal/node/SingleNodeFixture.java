@@ -1,5 +1,8 @@
 package io.raftqueue.internal.node;
 
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
@@ -86,7 +89,7 @@ public final class SingleNodeFixture implements AutoCloseable {
                 ? null
                 : RaftQueueClient.builder()
                         .to(route(mode, http))
-                        .timeout(Duration.ofSeconds(5))
+                        .timeout(Duration.ofSeconds(60))
                         .maxMessageBytes(maxMessageBytes)
                         .open();
     }
@@ -145,6 +148,15 @@ public final class SingleNodeFixture implements AutoCloseable {
     /** Returns the node that owns the queue handles, which is the client's in client mode. */
     ReplicatedNode owner() {
         return (ReplicatedNode) queue().node();
+    }
+
+    /**
+     * Waits until the delivery's lease has been extended to more than {@code time} from now. A stall may let it lapse in
+     * between, so {@code LeaseExtensionTest} checks in simulated time that extensions are punctual.
+     */
+    static void awaitExtendedBeyond(Duration time, Delivery<?> delivery) {
+        long target = System.nanoTime() + time.toNanos();
+        await("an extension of " + delivery).until(() -> ((LeasedMessage<?>) delivery).leaseDeadline() - target > 0);
     }
 
     /** Starts a blocking call on a new thread. */

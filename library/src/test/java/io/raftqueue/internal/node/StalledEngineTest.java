@@ -102,7 +102,7 @@ class StalledEngineTest {
         byte[] message = new byte[1 << 20];
         List<CompletableFuture<Long>> sends = new ArrayList<>();
         for (int i = 0; i < 400; i++) {
-            sends.add(queue.sendAsync(message.clone()));
+            sends.add(queue.withTimeout(Duration.ofMinutes(2)).sendAsync(message.clone()));
         }
         CompletableFuture<Long> last = sends.get(sends.size() - 1);
         await().until(last::isCompletedExceptionally);

@@ -38,6 +38,13 @@ class StateHashTest {
             for (int node = 1; node <= 3; node++) {
                 cluster.node(node).snapshot().get();
             }
+            // The published status may still be from before the send.
+            await().untilAsserted(() -> {
+                Map<String, String> stats = cluster.node(1).status().stats();
+                assertThat(Long.parseLong(stats.get("last_snapshot_index")))
+                        .isPositive()
+                        .isLessThanOrEqualTo(Long.parseLong(stats.get("state_hash_index")));
+            });
             String before = hashOfAllAtOneIndex(cluster);
 
             int follower = cluster.follower();

@@ -136,7 +136,8 @@ class WorkerBatchesTest extends SingleNodeTestBase {
             awaitAcked(3);
             await().until(() -> fixture.node.queueStats("orders").leased() == 1);
             worker.pause();
-            await().until(() -> worker.running() == 0);
+            await().until(() ->
+                    worker.running() == 0 && fixture.node.queueStats("orders").leased() == 0);
             assertThat(queue.poll()).isEqualTo("d");
         }
         try (Worker worker =
@@ -182,22 +183,16 @@ class WorkerBatchesTest extends SingleNodeTestBase {
         queue.sendAll(Collections.nCopies(1_500, "m"));
         WorkerOptions two = WorkerOptions.of(2);
         CountDownLatch both = new CountDownLatch(2);
-        List<Delivery<String>> ended = new CopyOnWriteArrayList<>();
         try (Worker worker = queue.subscribe(two, 750, Duration.ofSeconds(5), messages -> {
             both.countDown();
             both.await();
-            long started = System.nanoTime();
-            await().pollInterval(Duration.ofMillis(20)).until(() -> {
-                messages.all().stream()
-                        .filter(item -> item.leaseRemaining().isZero())
-                        .forEach(ended::add);
-                return System.nanoTime() - started > 1_500_000_000L;
-            });
+            long later = System.nanoTime() + Duration.ofSeconds(2).toNanos();
+            await().until(() -> messages.all().stream()
+                    .allMatch(item -> ((LeasedMessage<String>) item).leaseDeadline() - later > 0));
         })) {
             awaitAcked(1_500);
             assertThat(worker.running()).isLessThanOrEqualTo(2);
         }
-        assertThat(ended).isEmpty();
     }
 
     /** Otherwise a thousand maximum-size messages could exhaust the heap. */

@@ -46,7 +46,7 @@ class WorkerControlTest extends SingleNodeTestBase {
             proceed.acquire();
             handled.add(delivery.payload());
         })) {
-            await().until(() -> noThread.size() == 2);
+            await().until(() -> noThread.size() == 2 && proceed.hasQueuedThreads());
             worker.pause();
             await().until(() -> leased() == 1 && worker.running() == 1);
             assertThat(worker.isPaused()).isTrue();

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -287,10 +288,8 @@ class WorkerFailureTest extends SingleNodeTestBase {
             }
             both.await();
             worker.join().close();
-            long since = System.nanoTime();
-            await().until(() ->
-                    delivery.leaseRemaining().isZero() || System.nanoTime() - since > TimeUnit.SECONDS.toNanos(2));
-            lasted.complete(!delivery.leaseRemaining().isZero());
+            awaitExtendedBeyond(Duration.ofSeconds(2), delivery);
+            lasted.complete(true);
             throw new IllegalStateException("no such customer");
         }));
         queue.sendAll(List.of("hangs", "closes"));

@@ -232,11 +232,11 @@ class WorkerResilienceTest {
         queue.configure(settings -> settings.lease(LEASE).retryDelay(Duration.ZERO));
         queue.send("v1", SendOptions.none().group("account"));
         queue.send("v2", SendOptions.none().group("account"));
-        gate = command -> command instanceof DeliveryCommand.Extend ? new NoLeaderException("cut off") : null;
         BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
         try (Worker worker = queue.subscribe(
                 WorkerOptions.of(1).executor(tasks::add), delivery -> handled.add(delivery.payload()))) {
             Runnable late = tasks.take();
+            gate = command -> command instanceof DeliveryCommand.Extend ? new NoLeaderException("cut off") : null;
             long leasedBy = System.nanoTime();
             await().until(() -> System.nanoTime() - leasedBy > LEASE.toNanos());
             replica.advanceTime(Duration.ofMinutes(1));

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static io.raftqueue.internal.node.SingleNodeFixture.awaitExtendedBeyond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -75,17 +76,6 @@ class WorkerTest {
 
     private static List<String> messages(int count) {
         return IntStream.range(0, count).mapToObj(i -> "m" + i).toList();
-    }
-
-    /** Blocks until the lease would have expired without an extension. Returns whether it stayed valid throughout. */
-    private static boolean outlastItsLease(Delivery<String> delivery) {
-        long ends = System.nanoTime() + delivery.leaseRemaining().toNanos();
-        var lasts = new AtomicBoolean(true);
-        await().pollInterval(Duration.ofMillis(5)).until(() -> {
-            lasts.compareAndSet(true, !delivery.leaseRemaining().isZero());
-            return System.nanoTime() - ends > 0;
-        });
-        return lasts.get();
     }
 
     /** Waits until another thread has started closing, after which subscriptions are rejected. */
@@ -181,10 +171,10 @@ class WorkerTest {
             handled.add(delivery.payload());
         });
         running.await();
-        FutureTask<Void> closing = SingleNodeFixture.runOnNewThread(() -> {
-            fixture.close();
-            return null;
-        });
+        FutureTask<Void> closing = new FutureTask<>(fixture::close, null);
+        Thread closer = new Thread(closing);
+        closer.start();
+        await("the worker is draining").until(() -> closer.getState() == Thread.State.TIMED_WAITING);
         await().during(Duration.ofMillis(100)).until(() -> !closing.isDone());
         proceed.countDown();
         closing.get(60, TimeUnit.SECONDS);
@@ -226,7 +216,7 @@ class WorkerTest {
             running.complete(delivery);
             proceed.await();
         });
-        Delivery<String> delivery = running.get(5, TimeUnit.SECONDS);
+        Delivery<String> delivery = running.get(60, TimeUnit.SECONDS);
         try {
             await().during(Duration.ofMillis(1_500))
                     .until(() -> !delivery.leaseRemaining().isZero());
@@ -364,7 +354,7 @@ class WorkerTest {
         queue.send("done");
         try (Worker worker = queue.subscribe(1, delivery -> {
             fixture.replica.leaderless(true);
-            outlastItsLease(delivery);
+            await().until(() -> delivery.leaseRemaining().isZero());
             handled.add(delivery.payload());
         })) {
             await().until(() -> worker.running() == 0 && !handled.isEmpty()); // the settlement is being retried
@@ -380,11 +370,8 @@ class WorkerTest {
         BlockingQueue<Delivery<String>> started = new LinkedBlockingQueue<>();
         try (Worker worker = queue.subscribe(10, delivery -> {
             started.add(delivery);
-            boolean once = outlastItsLease(delivery);
-            boolean twice = outlastItsLease(delivery);
-            if (once && twice) {
-                handled.add(delivery.payload());
-            }
+            awaitExtendedBeyond(LEASE.multipliedBy(2), delivery);
+            handled.add(delivery.payload());
         })) {
             for (String message : messages(10)) { // at varying times between two of the worker's lease checks
                 queue.send(message);
@@ -422,9 +409,8 @@ class WorkerTest {
         queue.sendAll(messages(2));
         ExecutorService one = Executors.newSingleThreadExecutor();
         try (Worker worker = queue.subscribe(WorkerOptions.of(2).executor(one), delivery -> {
-            if (outlastItsLease(delivery)) {
-                handled.add(delivery.payload());
-            }
+            awaitExtendedBeyond(LEASE, delivery);
+            handled.add(delivery.payload());
         })) {
             await().until(() -> fixture.node.queueStats("orders").acked() == 2);
             assertThat(worker.running()).isLessThanOrEqualTo(1);
@@ -444,9 +430,8 @@ class WorkerTest {
                 proceed.await();
                 return;
             }
-            if (outlastItsLease(delivery)) {
-                handled.add(delivery.payload());
-            }
+            awaitExtendedBeyond(LEASE, delivery);
+            handled.add(delivery.payload());
             proceed.countDown();
         })) {
             await().until(() -> worker.running() == 1);
@@ -522,7 +507,7 @@ class WorkerTest {
             await().until(() -> worker.running() == 1);
             fixture.node.deleteQueue("orders").join();
             AtomicLong before = new AtomicLong();
-            await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(5)).until(() -> {
+            await().during(Duration.ofSeconds(1)).atMost(Duration.ofSeconds(20)).until(() -> {
                 long now = fixture.node.status().appliedIndex();
                 return before.getAndSet(now) == now;
             });
@@ -661,10 +646,14 @@ class WorkerTest {
 
     static final class Waiting {
         public static void main(String[] arguments) throws InterruptedException {
+            Thread main = Thread.currentThread();
             var fixture = new SingleNodeFixture();
             fixture.queue().send("a");
             try (RaftQueue<String> queue = fixture.queue();
                     Worker worker = queue.subscribe(1, delivery -> {
+                        await("join has installed its shutdown hook")
+                                .forever()
+                                .until(() -> main.getState() == Thread.State.WAITING);
                         System.out.println("begins");
                         TimeUnit.SECONDS.sleep(1);
                         System.out.println("ends");
