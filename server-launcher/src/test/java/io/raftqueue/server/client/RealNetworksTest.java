@@ -36,6 +36,23 @@ class RealNetworksTest extends ProxiedNodeFixture {
     @TempDir
     Path directory;
 
+    /** While a leased message is in transit, the queue has no ready message and the worker has no running one. */
+    @Test
+    void workUntilEmptyProcessesMessagesThatArriveSlowly() {
+        queue.send("a large message");
+        onEveryRequest(request -> {
+            String response = forward(request);
+            if (response.contains("a large message")) {
+                Thread.sleep(400); // the transfer
+            }
+            return response;
+        });
+
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+
+        assertThat(node.queueStats(name).acked()).isEqualTo(1);
+    }
+
     /** On a slow link, one request per message would take longer than the lease to extend them all. */
     @Test
     void workExtendsAllLeasesTogether() throws Exception {
