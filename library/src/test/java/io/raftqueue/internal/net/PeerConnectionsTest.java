@@ -246,7 +246,7 @@ class PeerConnectionsTest {
     /** Non-members can request responses to any number of addresses. */
     @Test
     void responsesToNonMembersLeaveLinksForMembers() throws IOException {
-        for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
+        for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
             connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
@@ -261,7 +261,7 @@ class PeerConnectionsTest {
     /** A Hello is responded to at whatever address it gives. */
     @Test
     void bogusAddressesDoNotBlockResponses() throws IOException {
-        for (int port = 1; port <= 2 * PeerConnections.MAX_LINKS; port++) {
+        for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
             connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
         }
         try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {

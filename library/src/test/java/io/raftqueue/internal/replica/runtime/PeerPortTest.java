@@ -15,6 +15,7 @@ import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.net.PeerPort;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.wire.ByteParts;
+import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -224,14 +225,14 @@ class PeerPortTest {
         try (var cluster = new ReplicasFixture(directory, 1);
                 Socket socket = dial(cluster, 1)) {
             socket.getOutputStream().write(Frames.greeting(1));
-            for (int i = 1; i <= 2_000; i++) {
-                UUID nonMember = new UUID(2, i);
+            for (int port : FreePorts.of(4 * PeerConnections.MAX_LINKS)) {
+                UUID nonMember = new UUID(2, port);
                 socket.getOutputStream()
                         .write(frame(PeerCodec.encode(new Envelope(
-                                null, nonMember, "x", "127.0.0.1:" + i, null, new Hello("localhost:" + i)))));
+                                null, nonMember, "x", "127.0.0.1:" + port, null, new Hello("localhost:" + port)))));
                 socket.getOutputStream()
                         .write(frame(PeerCodec.encode(new Envelope(
-                                new UUID(9, 9), nonMember, "x", "127.0.0.1:" + i, nonMember, new Presence(false)))));
+                                new UUID(9, 9), nonMember, "x", "127.0.0.1:" + port, nonMember, new Presence(false)))));
             }
             cluster.send(1, "goes on").join();
             long links = Thread.getAllStackTraces().keySet().stream()
