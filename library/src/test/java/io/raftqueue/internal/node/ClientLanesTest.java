@@ -328,16 +328,24 @@ class ClientLanesTest {
     @Test
     void firstSendIsStoredOnceWhenItsSessionIsEvicted() {
         var lost = new AtomicBoolean();
+        var evicted = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
+            if (lost.get()) {
+                evicted.join(); // the client retries by itself if the eviction takes long
+                return forward(connection, request);
+            }
             byte[] response = forward(connection, request);
-            if (!stored("orders").isEmpty() && !lost.getAndSet(true)) {
+            if (stored("orders").isEmpty()) {
+                return response;
+            }
+            if (!lost.getAndSet(true)) {
                 for (long session = 1; session <= 10_001; session++) {
                     Command noOp = new ClientCommand(session, 1, 0, new DeliveryCommand.PassTime("other"));
                     fixture.replica.submit(noOp, Long.MAX_VALUE).join();
                 }
-                return Balancer.proxyResponse(502);
+                evicted.complete(null);
             }
-            return response;
+            return Balancer.proxyResponse(502);
         };
 
         assertThatThrownBy(() -> orders.send("pay")).isInstanceOf(OutcomeUnknownException.class);

@@ -46,7 +46,12 @@ public final class ClusterFixture implements AutoCloseable {
         if (restart) {
             cluster.awaitLeader();
         } else {
-            SetupTimeoutException.duringSetup(cluster::awaitLeader);
+            SetupTimeoutException.duringSetup(() -> {
+                for (int i = 1; i <= nodes; i++) { // a majority can elect a leader before the last node has joined
+                    awaitVoters(cluster.node(i), nodes);
+                }
+                cluster.awaitLeader();
+            });
         }
         return cluster;
     }
