@@ -34,7 +34,7 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Warnings that nodes log about peers or their disk when the machine stalls for a few seconds. */
     private static final Pattern SLOW_MACHINE_WARNING = Pattern.compile(
-            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed).*");
+            ".* (has no contact with|has contact with|receives from|does not serve|is not ready|is ready again|has seen no leader|nearly full|has enough space again|has capacity again|still not closed|stalled for).*");
 
     private final Process process;
     private final String commandLine;
@@ -136,7 +136,10 @@ public final class NodeProcess implements AutoCloseable {
         Pattern pattern = Pattern.compile(regex);
         await(regex).atMost(TIMEOUT).pollInterval(Duration.ofMillis(10)).until(() -> {
             if (!process.isAlive() && !anyMatches(pattern)) {
-                throw new AssertionError("exited before it printed '" + regex + "': " + this);
+                awaitExit(); // the line may still be in the pipe
+                if (!anyMatches(pattern)) {
+                    throw new AssertionError("exited before it printed '" + regex + "': " + this);
+                }
             }
             return anyMatches(pattern);
         });
@@ -168,7 +171,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     public int terminate(Duration atMost) throws InterruptedException {
-        process.destroy();
+        process.toHandle().destroy(); // Process.destroy() would close the output while it is being read
         return awaitExit(atMost);
     }
 

@@ -73,7 +73,12 @@ class WorkIT {
                         script);
     }
 
+    /** Stats are local to a node, so a linearizable read first makes it apply what was done through the others. */
     private JsonNode stats(String queue) throws Exception {
+        assertThat(cluster.node(1)
+                        .get("/queues/" + queue + "/messages?limit=1&timeout=60s")
+                        .status())
+                .isIn(200, 404);
         return cluster.node(1).get("/queues/" + queue).json();
     }
 
@@ -183,15 +188,6 @@ class WorkIT {
         assertThat(worker.terminate()).isZero();
     }
 
-    /**
-     * Stops the command with SIGTERM through its handle, because {@link Process#destroy} would discard its final
-     * output.
-     */
-    private static int terminate(NodeProcess command) throws InterruptedException {
-        ProcessHandle.of(command.pid()).ifPresent(ProcessHandle::destroy);
-        return command.awaitExit();
-    }
-
     private void stoppedCommandsLeaveNoLeases() throws Exception {
         send("many", 100_000); // more than a move gets through before the signal
         String server = " --server=" + cluster.httpAddress(0);
@@ -200,7 +196,7 @@ class WorkIT {
                 .atMost(NodeProcess.TIMEOUT)
                 .until(() -> stats("moved").path("depth").asInt() > 0);
 
-        assertThat(terminate(move)).isEqualTo(143);
+        assertThat(move.terminate()).isEqualTo(143);
 
         assertThat(stats("many").path("leased").asInt()).isZero();
         int moved = stats("moved").path("depth").asInt();
@@ -210,7 +206,7 @@ class WorkIT {
         NodeProcess receive = processes.start("receive many --max=5000" + server);
         receive.awaitLine(".*");
 
-        assertThat(terminate(receive)).isIn(0, 143);
+        assertThat(receive.terminate()).isIn(0, 143);
 
         assertThat(stats("many").path("leased").asInt()).isZero();
         assertThat(stats("many").path("depth").asInt())
@@ -218,13 +214,13 @@ class WorkIT {
     }
 
     private void workerExitsOnBrokenPipe() throws Exception {
-        script("say.sh", "echo $body");
+        script("say.sh", "until [ $body = 0 ] || [ -e pipe-closed ]; do sleep 0.05; done", "echo $body");
         send("said", 50);
         Launch plain = Launch.plain();
         NodeProcess pipe = processes.start(
                 workCommand("said", 1, "say.sh"),
                 new Launch(
-                        List.of("sh", "-c", "\"$0\" \"$@\" | head -n 1"),
+                        List.of("sh", "-c", "\"$0\" \"$@\" | { head -n 1; exec <&-; touch pipe-closed; }"),
                         plain.environment(),
                         plain.jvmFlags(),
                         plain.program(),
