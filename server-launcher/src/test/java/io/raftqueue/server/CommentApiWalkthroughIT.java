@@ -31,7 +31,7 @@ class CommentApiWalkthroughIT {
     }
 
     private static void assertClusterFormed(ThreeNodeCluster cluster) {
-        NodeProcess first = cluster.node(0);
+        NodeProcess first = cluster.node(0).awaitLine("node01 is leader of cluster .*");
         assertThat(first.out().get(0))
                 .isEqualTo("node01 data ./tmp/node01, raft %s, http http://%s"
                         .formatted(cluster.raftAddress(0), cluster.httpAddress(0)));

@@ -25,18 +25,12 @@ class FailoverIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
-    /**
-     * Retries a send through this node, with a timeout per attempt, and returns the milliseconds until it is
-     * acknowledged.
-     */
+    /** Returns the milliseconds until a send through this node is acknowledged. A retry could store it twice. */
     private static long millisToAck(ThreeNodeCluster cluster, int node, String content) throws Exception {
         long start = System.nanoTime();
-        int status;
-        do {
-            status = cluster.node(node)
-                    .post("/send?timeout=5s", ThreeNodeCluster.comment(content))
-                    .status();
-        } while (status != 201 && System.nanoTime() - start < 60_000_000_000L);
+        int status = cluster.node(node)
+                .post("/send?timeout=60s", ThreeNodeCluster.comment(content))
+                .status();
         assertThat(status).isEqualTo(201);
         return (System.nanoTime() - start) / 1_000_000;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -56,10 +57,8 @@ class FreeAddressTest {
         }
     }
 
-    private static HostPort free() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return hostPort(socket.getLocalPort());
-        }
+    private static HostPort free() {
+        return hostPort(FreePorts.one());
     }
 
     private static HostPort hostPort(int port) {

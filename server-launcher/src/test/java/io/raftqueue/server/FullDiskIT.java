@@ -114,10 +114,12 @@ class FullDiskIT {
         await("all nodes have the same applied index")
                 .atMost(NodeProcess.TIMEOUT)
                 .until(() -> applied().size() == 1);
-        for (int node = 0; node < 3; node++) {
-            Response ready = cluster.node(node).get("/readyz");
-            assertThat(ready.status()).as("%s", ready).isEqualTo(200);
-        }
+        await("all nodes are ready").atMost(NodeProcess.TIMEOUT).untilAsserted(() -> {
+            for (int node = 0; node < 3; node++) {
+                Response ready = cluster.node(node).get("/readyz");
+                assertThat(ready.status()).as("%s", ready).isEqualTo(200);
+            }
+        });
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).terminate()).isZero();
             LogInspector.Report report =

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -165,11 +166,20 @@ class IsolatedLeaderIT {
             for (NodeProcess node : nodes) {
                 awaitSuccessfulCalls(node, 0);
             }
-            NodeProcess leader = leader(nodes);
+            NodeProcess leader = await("a leader")
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(() -> leader(nodes), Optional::isPresent)
+                    .orElseThrow();
 
             lab.isolate(nodes.indexOf(leader));
             long cut = System.currentTimeMillis();
             new CountDownLatch(1).await(SECONDS, TimeUnit.SECONDS);
+            await("every method is refused")
+                    .atMost(NodeProcess.TIMEOUT)
+                    .untilAsserted(() -> assertThat(calls(leader, "refused")
+                                    .filter(c -> c.began > cut)
+                                    .map(Call::method))
+                            .containsAll(ALL));
             long end = System.currentTimeMillis();
             lab.heal();
 
@@ -177,11 +187,6 @@ class IsolatedLeaderIT {
             assertThat(calls(leader, "answered").filter(c -> c.began > cut && c.ended < end))
                     .as("served by an isolated leader, between %d and %d", cut, end)
                     .isEmpty();
-            assertThat(calls(leader, "refused")
-                            .filter(c -> c.began > cut && c.began < end)
-                            .map(Call::method))
-                    .as("every method was called")
-                    .containsAll(ALL);
         }
     }
 
@@ -210,12 +215,12 @@ class IsolatedLeaderIT {
                         .containsAll(ALL));
     }
 
-    private static NodeProcess leader(List<NodeProcess> nodes) throws InterruptedException {
+    private static Optional<NodeProcess> leader(List<NodeProcess> nodes) throws InterruptedException {
         for (NodeProcess node : nodes) {
             if (node.stat("state").equals("Leader")) {
-                return node;
+                return Optional.of(node);
             }
         }
-        throw new AssertionError("no leader");
+        return Optional.empty();
     }
 }

@@ -66,15 +66,15 @@ class JoinThroughTest {
             assertThat(http.address()).isEqualTo(peer.toString());
             first.awaitReady(TIMEOUT);
             run(second, address, peer, false);
-            assertThat(voters(first)).isEqualTo(2);
+            await().atMost(TIMEOUT).until(() -> voters(first) == 2);
             first.remove("node02", false, TIMEOUT).join();
-            await().atMost(TIMEOUT).until(() -> second.status().removed());
+            await().atMost(TIMEOUT).until(() -> second.status().removed() && voters(first) == 1);
 
             run(second, address, peer, true);
             assertThat(voters(first)).isEqualTo(1);
 
             run(second, address, peer, false);
-            assertThat(voters(first)).isEqualTo(2);
+            await().atMost(TIMEOUT).until(() -> voters(first) == 2);
 
             second.close();
             await().atMost(TIMEOUT).until(() -> first.status().leaderId() == null);
@@ -130,7 +130,7 @@ class JoinThroughTest {
                     HttpAdapter.builder(first).address(peer.toString()).start()) {
                 join.join();
                 assertThat(rejections).isEmpty();
-                assertThat(voters(first)).isEqualTo(2);
+                await().atMost(TIMEOUT).until(() -> voters(first) == 2);
                 assertThat(http.address()).isEqualTo(peer.toString());
             }
         }

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -54,6 +55,11 @@ class LostDirectoryIT {
         cluster.send(0, "kept");
         cluster.node(0).kill();
         wipe(0);
+
+        await("both survivors know their new leader")
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> cluster.node(1).stat("leader").matches("node0[23]")
+                        && cluster.node(2).stat("leader").matches("node0[23]"));
 
         NodeProcess restarted = cluster.start(0);
 

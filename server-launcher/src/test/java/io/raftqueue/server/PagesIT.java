@@ -51,6 +51,9 @@ class PagesIT {
             "server-launcher/docs/export-import.md",
             "server-launcher/docs/cli.md");
 
+    /** Read-only commands that print a node's periodically published view of the cluster. */
+    private static final Pattern STATUS_COMMAND = Pattern.compile("\\S*queue status .*|curl .*/stats");
+
     private static final Pattern RECEIPT = Pattern.compile("(?<=\"receipt\":\")[^\"]+");
 
     @TempDir
@@ -135,7 +138,10 @@ class PagesIT {
 
     private void paste(Page page) throws Exception {
         for (Page.Block block : page.blocks()) {
-            if (block.language().equals("sh")) {
+            if (block.language().equals("sh")
+                    && STATUS_COMMAND.matcher(block.text().strip()).matches()) {
+                awaitStatus(block);
+            } else if (block.language().equals("sh")) {
                 String printed = "";
                 for (String command : block.text().replace("\\\n", "").split("\n")) {
                     printed = paste(command);
@@ -150,6 +156,22 @@ class PagesIT {
         }
     }
 
+    /** Waits until the cluster is in the state that the page shows. A single slow fsync is reported for a long time. */
+    private void awaitStatus(Page.Block block) {
+        await().pollInSameThread().atMost(TIMEOUT).untilAsserted(() -> {
+            makeFirstNodeLead();
+            String printed = paste(block.text().strip()).replaceAll("! The disk of \\S+ is slow.*\n", "");
+            assertThat(normalize(printed)).as("%s", block).isEqualTo(normalize(block.output()));
+        });
+    }
+
+    /** The pages show node01 as the leader, but a stall of one second may elect another node. Followers refuse this. */
+    private void makeFirstNodeLead() throws IOException, InterruptedException {
+        for (String node : List.of("localhost:3002", "localhost:3004")) {
+            Processes.curl(directory, Stream.of("-XPOST", addresses.free(node) + "/members/node01/lead"));
+        }
+    }
+
     /** Waits until a running node has printed the lines of the block. */
     private void awaitLines(Page.Block block) {
         for (String line : normalize(block.text()).split("\n")) {
@@ -158,7 +180,11 @@ class PagesIT {
                 for (Terminal terminal : terminals) {
                     printed.append(normalize(terminal.printed())).append('\n');
                 }
-                return printed.toString().contains(line + "\n");
+                boolean found = printed.toString().contains(line + "\n");
+                if (!found && printed.toString().contains("3 members)")) {
+                    makeFirstNodeLead();
+                }
+                return found;
             });
         }
     }

@@ -14,6 +14,9 @@ import io.raftqueue.Role;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +30,10 @@ class RoleLinesTest {
     private final ScheduledThreadPoolExecutor scheduler = new ScheduledThreadPoolExecutor(1);
     private final Logger logger = (Logger) LoggerFactory.getLogger(RoleLogger.class);
     private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
+
+    /** Statuses that the node reports once each, before {@link #currentStatus}. */
+    private final Queue<NodeStatus> transientStatuses = new ConcurrentLinkedQueue<>();
+
     private volatile boolean joining;
     private volatile NodeStatus currentStatus = status(Role.LEARNER, null, null, 0, 1);
 
@@ -72,7 +79,7 @@ class RoleLinesTest {
                 RaftNode.class.getClassLoader(),
                 new Class<?>[] {RaftNode.class},
                 (proxy, method, arguments) -> switch (method.getName()) {
-                    case "status" -> currentStatus;
+                    case "status" -> Objects.requireNonNullElse(transientStatuses.poll(), currentStatus);
                     case "id" -> currentStatus.id();
                     default -> null;
                 });
@@ -144,11 +151,14 @@ class RoleLinesTest {
     /** The node was removed and added again, and replays both changes in turn. */
     @Test
     void transientRemovalIsNotLogged() {
-        currentStatus = withoutSelf(true);
+        transientStatuses.add(withoutSelf(true));
+        currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
         RoleLogger lines = lines();
         awaitFirstCheck();
-        currentStatus = status(Role.LEARNER, "3f2a", "node02", 2, 1);
+
         lines.membersChanged(currentStatus.members());
+
+        await().until(() -> !logged().isEmpty());
         awaitSettled();
         assertThat(logged()).containsExactly("node01 is learner in cluster 3f2a (leader node02, 2 members)");
     }
@@ -167,6 +177,6 @@ class RoleLinesTest {
 
     /** Waits until the first check has run. */
     private void awaitFirstCheck() {
-        await().until(() -> scheduler.getCompletedTaskCount() == 1);
+        await().until(() -> scheduler.getCompletedTaskCount() >= 1);
     }
 }

@@ -2,7 +2,11 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.CompletableFuture;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -47,21 +51,25 @@ class ShutdownIT {
     @Test
     @Tag("slow")
     void longPollGetsResponseBeforeShutdown() throws Exception {
+        int http = processes.freePort();
         NodeProcess node =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()));
+                        .formatted(processes.freePort(), http));
         node.awaitLine("node01 is leader of .*");
-        var response = CompletableFuture.supplyAsync(() -> {
-            try {
-                return node.get("/recieve?wait=20s").status();
-            } catch (Exception e) {
-                throw new IllegalStateException(e);
-            }
-        });
-        node.get("/stats");
+        try (var socket = new Socket("localhost", http)) {
+            var request = new PrintStream(socket.getOutputStream(), true, StandardCharsets.US_ASCII);
+            var response =
+                    new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            // The interim response shows that the node has accepted the request. It ignores the body.
+            request.print("GET /recieve?wait=5m HTTP/1.1\r\nHost: localhost\r\n"
+                    + "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+            assertThat(response.readLine()).startsWith("HTTP/1.1 100 ");
+            request.print("{}");
+            node.get("/stats");
 
-        assertThat(node.terminate()).isZero();
+            assertThat(node.terminate()).isZero();
 
-        assertThat(response.join()).isIn(200, 503);
+            assertThat(response.lines()).anyMatch(line -> line.matches("HTTP/1.1 (200|503) .*"));
+        }
     }
 }

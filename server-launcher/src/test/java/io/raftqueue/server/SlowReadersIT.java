@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +56,7 @@ class SlowReadersIT {
             reader.close();
         }
         await("all messages are requeued")
-                .atMost(Duration.ofSeconds(40))
+                .atMost(NodeProcess.TIMEOUT)
                 .until(() -> node.get("/queues/large").json().path("depth").asInt() == MESSAGES);
         assertThat(node.warnings()).isEmpty();
     }

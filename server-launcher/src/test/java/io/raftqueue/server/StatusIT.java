@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -16,6 +17,15 @@ class StatusIT {
     @Tag("slow")
     void printsMemberTableAndReportsRemovedNode() throws Exception {
         var cluster = new ThreeNodeCluster(processes).startAll();
+
+        await("node02 is ready and reaches the others")
+                .atMost(NodeProcess.TIMEOUT)
+                .until(() -> cluster.node(1).get("/readyz").status() == 200
+                        && !cluster.node(1)
+                                .get("/members")
+                                .json()
+                                .findValuesAsText("reachable")
+                                .contains("false"));
 
         NodeProcess status = processes.start("status " + cluster.httpAddress(1));
 

@@ -1,6 +1,7 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -114,10 +115,14 @@ class StatusWatchTest {
                     .join();
             var client = new ClusterClient(
                     ServerAddresses.parse(List.of(http.address())).all(), ClientCredentials.NONE);
-            JsonNode round = new StatusWatch(client, null, Duration.ZERO).report(ClusterView.fetch(client, threads));
-            assertThat(problems(round))
-                    .contains("orders is paused: 0 messages waiting. Resume when the workers can continue.");
-            assertThat(round.at("/members/0/diskFreeBytes").asLong()).isPositive();
+            // A round omits a node that takes more than two seconds to respond.
+            await().untilAsserted(() -> {
+                JsonNode round =
+                        new StatusWatch(client, null, Duration.ZERO).report(ClusterView.fetch(client, threads));
+                assertThat(problems(round))
+                        .contains("orders is paused: 0 messages waiting. Resume when the workers can continue.");
+                assertThat(round.at("/members/0/diskFreeBytes").asLong()).isPositive();
+            });
         } finally {
             threads.shutdownNow();
         }

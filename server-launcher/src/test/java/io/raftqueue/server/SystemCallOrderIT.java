@@ -114,6 +114,8 @@ class SystemCallOrderIT {
         Prerequisites.require(SystemCalls.isAvailable(), "strace and permission to use it");
         var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
+        // Every send must need the traced follower, or it could fall behind and acknowledge many entries at once.
+        cluster.node((leader + 2) % 3).kill();
         SystemCalls trace = trace(cluster.node((leader + 1) % 3));
         for (int i = 0; i < 100; i++) {
             assertThat(cluster.send(leader, "m" + i).status()).isEqualTo(201);
@@ -195,6 +197,7 @@ class SystemCallOrderIT {
             assertThat(node.post("/send", ThreeNodeCluster.comment("m" + i)).status())
                     .isEqualTo(201);
         }
+        node.get("/livez"); // a response can arrive before strace has recorded the end of its write
         List<Call> calls = trace.stop();
 
         List<Call> responses = calls.stream()

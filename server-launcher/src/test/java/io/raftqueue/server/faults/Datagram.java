@@ -40,6 +40,7 @@ final class Datagram {
         try (var socket = new DatagramSocket(3001)) {
             socket.setSoTimeout(millis);
             System.out.println();
+            System.in.readAllBytes(); // the timeout starts when the test closes stdin, after the send
             try {
                 socket.receive(new DatagramPacket(new byte[1], 1));
                 System.out.println("arrived");

@@ -47,9 +47,8 @@ class NetworkLabIT {
                         && nodes.get(node).stat("num_peers").equals("2"));
     }
 
-    private int leader() throws InterruptedException {
-        await("a leader").atMost(NodeProcess.TIMEOUT).until(() -> currentLeader() >= 0);
-        return currentLeader();
+    private int leader() {
+        return await("a leader").atMost(NodeProcess.TIMEOUT).until(this::currentLeader, node -> node >= 0);
     }
 
     private int currentLeader() throws InterruptedException {
@@ -107,15 +106,16 @@ class NetworkLabIT {
     }
 
     /** Whether a datagram arrives in this direction. */
-    private static boolean arrives(NetworkLab lab, int from, int to) throws IOException {
+    private static boolean arrives(NetworkLab lab, int from, int to) throws IOException, InterruptedException {
         Process receiver = Datagram.java(lab.prefix(to), "receive", "1000");
         assertThat(receiver.getInputStream().read())
                 .as("the receiver is listening")
                 .isGreaterThan(0);
         Process sender = Datagram.java(lab.prefix(from), "send", lab.raftAddress(to));
-        boolean arrived = receiver.getInputStream().readAllBytes().length > 1;
-        sender.destroyForcibly();
-        return arrived;
+        int exitCode = sender.waitFor();
+        receiver.getOutputStream().close();
+        assertThat(exitCode).as("the sender's exit code").isZero();
+        return receiver.getInputStream().readAllBytes().length > 1;
     }
 
     @Test
