@@ -83,22 +83,22 @@ class CombinedLimitsIT {
         threads.shutdown();
         assertThat(node.isAlive()).as("alive: %s", node).isTrue();
         assertThat(waiting).as("waiting callers").noneMatch(CompletableFuture::isDone);
-        ok("POST", "/queues/exact1/receive?timeout=60s", "");
+        ok("POST", "/queues/exact1/receive", "");
         long leased = stat("leased", "leased");
         long delayed = stat("delayed", "delayed");
 
         node.kill();
         node = start(commandLine);
         // Stats do not wait for log replay, but a receive does.
-        ok("POST", "/queues/exact1/receive?timeout=60s", "");
+        ok("POST", "/queues/exact1/receive", "");
         assertThat(stat("leased", "leased")).isEqualTo(leased);
         assertThat(stat("delayed", "delayed")).isEqualTo(delayed);
         for (String queue : List.of("keys", "dead", "leased", "groups", "delayed")) {
-            ok("DELETE", "/queues/" + queue + "?timeout=60s", "");
+            ok("DELETE", "/queues/" + queue + "", "");
         }
-        ok("POST", "/queues/after/messages?timeout=60s", "{\"served\":\"again\"}");
+        ok("POST", "/queues/after/messages", "{\"served\":\"again\"}");
         // The node notices the freed heap at its next measurement.
-        await().untilAsserted(() -> ok("POST", "/queues/after/lease?timeout=60s", ""));
+        await().untilAsserted(() -> ok("POST", "/queues/after/lease", ""));
         assertThat(node.terminate()).isZero();
     }
 
@@ -116,8 +116,8 @@ class CombinedLimitsIT {
                 + "]}";
         List<CompletableFuture<HttpResponse<String>>> responses = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            responses.add(client.sendAsync(
-                    request("POST", "/queues/headers/messages:batch?timeout=60s", body), BodyHandlers.ofString()));
+            responses.add(
+                    client.sendAsync(request("POST", "/queues/headers/messages:batch", body), BodyHandlers.ofString()));
         }
         for (CompletableFuture<HttpResponse<String>> response : responses) {
             assertThat(response.get().statusCode()).as(response.get().body()).isIn(201, 429);
@@ -134,7 +134,8 @@ class CombinedLimitsIT {
     }
 
     private HttpRequest request(String method, String path, String body) {
-        return HttpRequest.newBuilder(URI.create("http://" + http + path))
+        String timeout = method.equals("GET") ? "" : (path.contains("?") ? "&" : "?") + "timeout=60s";
+        return HttpRequest.newBuilder(URI.create("http://" + http + path + timeout))
                 .timeout(Duration.ofMinutes(6))
                 .header("Content-Type", "application/json")
                 .method(method, body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body))

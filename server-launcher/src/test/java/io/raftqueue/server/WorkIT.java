@@ -57,7 +57,7 @@ class WorkIT {
         String numbers =
                 IntStream.range(0, messages).mapToObj(Integer::toString).collect(Collectors.joining(","));
         assertThat(cluster.node(1)
-                        .post("/queues/" + queue + "/messages:batch", "[" + numbers + "]")
+                        .post("/queues/" + queue + "/messages:batch?timeout=60s", "[" + numbers + "]")
                         .status())
                 .isEqualTo(201);
     }
