@@ -261,7 +261,7 @@ class WebUiTest {
     }
 
     @Test
-    void loadingTabDoesNotShowThePreviousTabsMessagesOrActions() {
+    void loadingTabNeitherShowsNorBlocksAnotherTab() {
         queue("tabs").sendAll(List.of("dead", "ready"));
         deadLetter(queue("tabs"), "it failed");
         Page page = open("#/queues/tabs");
@@ -271,7 +271,9 @@ class WebUiTest {
         link(page, "Dead 1").click();
 
         assertThat(link(page, "Dead 1")).hasAttribute("aria-current", "page");
-        assertThat(page.locator(".body summary, .body button").count()).isZero();
+        assertThat(page.locator(".body")).hasText("Loading…");
+        link(page, "Leased 0").click();
+        assertThat(page.locator(".body")).containsText("No leased messages.");
         NODES.get(0).deleteQueue("tabs").join();
     }
 
@@ -297,6 +299,22 @@ class WebUiTest {
 
         assertThat(page.locator("summary")).hasCount(2);
         NODES.get(0).deleteQueue("reloaded").join();
+    }
+
+    @Test
+    void tabOffersRefreshAfterAFailedLoad() {
+        queue("dropped").send("dead");
+        deadLetter(queue("dropped"), "it failed");
+        Page page = open("#/queues/dropped");
+        page.route(request -> request.contains("state=dead"), Route::abort);
+        link(page, "Dead 1").click();
+        assertThat(page.locator(".body .error-text")).isVisible();
+
+        page.unrouteAll();
+        button(page, "Refresh").click();
+
+        assertThat(page.locator("summary .line")).hasText("dead");
+        NODES.get(0).deleteQueue("dropped").join();
     }
 
     private static Locator link(Page page, String name) {

@@ -77,6 +77,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   function invalidate() {
     version++;
+    loading = false;
     renderedCount = null;
   }
 
@@ -84,6 +85,8 @@ export function queueView(name, initialState, initialParams, poller, back) {
     invalidate();
     poller.pollNow();
   }
+
+  const refreshButton = () => h('button', {type: 'button', onclick: refresh}, 'Refresh');
 
   async function setPaused() {
     const paused = !queue().paused;
@@ -165,7 +168,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     return messages(response);
   }
 
-  /** Renders the result, or loads again if it became outdated in the meantime. */
+  /** Renders the result, unless it became outdated in the meantime. */
   async function show(build) {
     const requested = version;
     loading = true;
@@ -174,14 +177,12 @@ export function queueView(name, initialState, initialParams, poller, back) {
     try {
       [parts, found] = await build();
     } catch (error) {
-      parts = [h('p', {class: 'error-text', role: 'alert'}, error.message)];
+      parts = [h('p', {class: 'error-text', role: 'alert'}, error.message), refreshButton()];
     }
-    loading = false;
     if (requested === version) {
+      loading = false;
       body.replaceChildren(...parts);
       renderedCount = found;
-    } else {
-      update();
     }
   }
 
@@ -208,7 +209,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
       : listed === 'ready' ? [] : [errorTable(name, listed, roles, refresh)];
     return [[
       h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[listed]), h('span', {class: 'gap'}),
-        h('button', {type: 'button', onclick: refresh}, 'Refresh'), ...bulkActions()),
+        refreshButton(), ...bulkActions()),
       ...summary,
       list.size() ? list.element : h('p', {class: 'none'}, `No ${listed} messages.`),
       more,
