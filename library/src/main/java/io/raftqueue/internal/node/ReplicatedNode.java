@@ -229,6 +229,16 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
     }
 
     @Override
+    public void disableLeaseOnArrival() {
+        consumers.disableLeaseOnArrival();
+    }
+
+    @Override
+    public boolean isFetching(String queue) {
+        return consumers.isFetching(queue);
+    }
+
+    @Override
     public <T> RaftQueue<T> withConsumer(RaftQueue<T> queue, @Nullable String name) {
         return ((ReplicatedQueue<T>) queue).withConsumer(name);
     }

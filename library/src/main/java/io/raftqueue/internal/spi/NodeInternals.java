@@ -84,6 +84,17 @@ public interface NodeInternals {
         throw new UnsupportedOperationException("withWorkerLease");
     }
 
+    /**
+     * Makes a client wait for a message first and lease it then, at the cost of a round trip. Otherwise an idle worker
+     * always has a lease request pending, so {@link #isFetching} is always true.
+     */
+    default void disableLeaseOnArrival() {}
+
+    /** Whether messages of this queue may be on their way to this node's callers, or back. Never blocks. */
+    default boolean isFetching(String queue) {
+        return false;
+    }
+
     /** Returns a view of one of this node's queues whose leases carry this name, or none, instead of the process's. */
     default <T> RaftQueue<T> withConsumer(RaftQueue<T> queue, @Nullable String name) {
         return queue;

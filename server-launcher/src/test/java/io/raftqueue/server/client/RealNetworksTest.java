@@ -36,14 +36,18 @@ class RealNetworksTest extends ProxiedNodeFixture {
     @TempDir
     Path directory;
 
-    /** While a leased message is in transit, the queue has no ready message and the worker has no running one. */
-    @Test
-    void workUntilEmptyProcessesMessagesThatArriveSlowly() {
+    /**
+     * While a leased message is in transit, the queue has no ready message and the worker has no running one. The longer
+     * transfer also outlasts the command's call timeout.
+     */
+    @ParameterizedTest
+    @ValueSource(ints = {400, 11_000})
+    void workUntilEmptyProcessesMessagesThatArriveSlowly(int transferMillis) {
         queue.send("a large message");
         onEveryRequest(request -> {
             String response = forward(request);
             if (response.contains("a large message")) {
-                Thread.sleep(400); // the transfer
+                Thread.sleep(transferMillis);
             }
             return response;
         });

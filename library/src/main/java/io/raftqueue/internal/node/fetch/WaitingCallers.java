@@ -115,7 +115,7 @@ final class WaitingCallers {
 
     /** Retires this object if it has no callers or messages, so that deleted queues use no memory. */
     synchronized boolean retire() {
-        if (waitQueue.size == 0 && fetches.isEmpty() && handovers.isEmpty()) {
+        if (waitQueue.size == 0 && !isFetching()) {
             retired = true;
             deadlines.stop();
         }
@@ -253,7 +253,7 @@ final class WaitingCallers {
     /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
     @GuardedBy("this")
     private void proposeWaiting(List<Runnable> outside) {
-        if (!mode.leases() || !consumers.backend.leasesOnArrival() || waitQueue.coversCallerThatIsNotWaiting()) {
+        if (!mode.leases() || !consumers.leasesOnArrival() || waitQueue.coversCallerThatIsNotWaiting()) {
             return;
         }
         for (Caller<?> next = waitQueue.firstUncovered; next != null && next.waiting; next = waitQueue.firstUncovered) {
@@ -599,6 +599,11 @@ final class WaitingCallers {
      */
     synchronized boolean isIdle() {
         return handovers.isEmpty() && (mode.leases() ? fetches.isIdle() : fetches.isEmpty());
+    }
+
+    /** Returns whether messages are being fetched, however slowly, handed over or returned. */
+    synchronized boolean isFetching() {
+        return !fetches.isEmpty() || !handovers.isEmpty();
     }
 
     /** Returns whether messages that no caller wants are being returned, or may be about to arrive. */

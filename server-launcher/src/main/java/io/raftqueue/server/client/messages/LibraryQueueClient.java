@@ -330,6 +330,16 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
+    public void disableLeaseOnArrival(String queue) {
+        NodeInternals.of(handle(queue).node()).disableLeaseOnArrival();
+    }
+
+    @Override
+    public boolean isFetching(String queue) {
+        return NodeInternals.of(handle(queue).node()).isFetching(queue);
+    }
+
+    @Override
     public boolean isHeldBack(String queue) {
         QueueStats stats = handle(queue).node().queueStats(queue);
         return stats != null

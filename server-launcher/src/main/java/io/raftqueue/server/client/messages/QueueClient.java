@@ -91,6 +91,14 @@ public interface QueueClient extends AutoCloseable {
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
 
+    /** Makes {@link #isFetching} false while workers wait on an empty queue. Call this before {@link #subscribe}. */
+    default void disableLeaseOnArrival(String queue) {}
+
+    /** Whether leased messages may be in transit, so that they count neither as ready nor as running. */
+    default boolean isFetching(String queue) {
+        return false;
+    }
+
     /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {
         return false;

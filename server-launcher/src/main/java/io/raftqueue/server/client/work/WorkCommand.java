@@ -134,21 +134,12 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Whether the workers are being closed, so that no command may start. */
     private volatile boolean draining;
 
-    /** Whether the latest workers have started a command. */
-    private volatile boolean madeProgress;
-
     private volatile long lastHandledNanos;
     /** Whether the command has been executed successfully at least once, whatever its result. */
     private volatile boolean everRan;
 
     @GuardedBy("this")
     private long lastSignal;
-
-    /**
-     * How long workers must have been without a message to count as idle. A leased message in transit is neither ready
-     * nor running, so on a slow link they would otherwise always be closed before it arrives.
-     */
-    private long minIdleNanos;
 
     private boolean failing;
 
@@ -179,7 +170,7 @@ public final class WorkCommand extends SingleQueueCommand {
             try (QueueClient client = connect(cluster)) {
                 while (client != null && !isStopping()) {
                     work(client, lease, leased -> handle(children, timeout, leased));
-                    if (!isStopping() && isEmpty(client, lease)) {
+                    if (!isStopping() && !client.isFetching(queue) && isEmpty(client, lease)) {
                         break;
                     }
                 }
@@ -208,6 +199,9 @@ public final class WorkCommand extends SingleQueueCommand {
                     throw check.toFailure(response);
                 }
                 QueueClient client = QueueClient.open(cluster, CALL_TIMEOUT, "receive");
+                if (untilEmpty) {
+                    client.disableLeaseOnArrival(queue);
+                }
                 onSuccess();
                 return client;
             } catch (CommandFailure e) {
@@ -223,7 +217,6 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Runs workers until the command stops or, with {@code --until-empty}, they are idle. */
     private void work(QueueClient client, Duration lease, QueueClient.Job job) throws InterruptedException {
         draining = false;
-        madeProgress = false;
         lastHandledNanos = System.nanoTime();
         var workers = new ArrayList<Worker>();
         try {
@@ -253,11 +246,11 @@ public final class WorkCommand extends SingleQueueCommand {
         try {
             boolean backlog = client.hasBacklog(queue);
             onSuccess();
-            long idleNanos = System.nanoTime() - lastHandledNanos;
-            return workers.stream().allMatch(worker -> worker.running() == 0)
+            // Checked in the order in which a message moves: ready, in transit, running.
+            return !client.isFetching(queue)
+                    && workers.stream().allMatch(worker -> worker.running() == 0)
                     && !client.isHeldBack(queue) // the lease of isEmpty would use up what the limit allows next
-                    && idleNanos >= minIdleNanos
-                    && (!backlog || idleNanos > MAX_IDLE.toNanos());
+                    && (!backlog || System.nanoTime() - lastHandledNanos > MAX_IDLE.toNanos());
         } catch (CommandFailure e) {
             onFailure(e);
             return false;
@@ -267,12 +260,8 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Only a lease proves that nothing is left: the last ack may have unblocked the next message of its group. */
     private boolean isEmpty(QueueClient client, Duration lease) throws InterruptedException {
         try {
-            long start = System.nanoTime();
             List<Leased> next = client.lease(queue, 1, Duration.ZERO, lease);
             if (!next.isEmpty()) {
-                if (!madeProgress) { // keeps doubling, because a batch may take longer than this one message
-                    minIdleNanos = Math.min(2 * Math.max(minIdleNanos, System.nanoTime() - start), lease.toNanos());
-                }
                 client.settle(queue, next, Settlement.release());
             }
             return next.isEmpty() && !client.isHeldBack(queue);
@@ -317,7 +306,6 @@ public final class WorkCommand extends SingleQueueCommand {
     }
 
     private Settlement run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
-        madeProgress = true;
         MessageProcess process;
         try {
             process = MessageProcess.start(children, command, queue, leased);
