@@ -120,7 +120,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
     if (!roles.includes('admin') || !queue()?.[state] || state === 'leased') {
       return [];
     }
-    const button = (label, confirm) => h('button', {type: 'button', onclick: () => confirm(queue())}, label);
+    const button = (label, confirm) => h('button', {type: 'button', onclick: () => queue()[state] ? confirm(queue()) : refresh()}, label);
     return state === 'dead' ? [button('Requeue all…', confirmRequeue), button('Purge…', confirmPurgeDead)] : [button('Purge…', confirmPurge)];
   }
 
