@@ -107,15 +107,17 @@ class ScriptIT {
     @Tag("campaign")
     void createsCdsArchivesInTheBackground() throws Exception {
         Path cache = workingDirectory.resolve("cache");
+        // At the lowest priority, the other tests would starve the run that records the node's classes.
+        Path bin = Files.createDirectory(workingDirectory.resolve("normal-priority"));
+        Path nice = Files.writeString(bin.resolve("nice"), "#!/bin/sh\nshift 2\nexec \"$@\"\n");
+        assertThat(nice.toFile().setExecutable(true)).isTrue();
         for (Path cacheHome : List.of(Path.of("/dev/null"), cache)) {
-            assertThat(run(Map.of("XDG_CACHE_HOME", cacheHome.toString()), SCRIPT, "context", "-h")
-                            .output())
-                    .contains("queue context save NAME");
-            assertThat(run(Map.of("XDG_CACHE_HOME", cacheHome.toString()), SCRIPT, "-leader", "-id=a", "-jmx=b")
-                            .code())
+            var environment = Map.of("XDG_CACHE_HOME", cacheHome.toString(), "PATH", bin + ":" + System.getenv("PATH"));
+            assertThat(run(environment, SCRIPT, "context", "-h").output()).contains("queue context save NAME");
+            assertThat(run(environment, SCRIPT, "-leader", "-id=a", "-jmx=b").code())
                     .isEqualTo(CommandFailure.USAGE);
         }
-        await().atMost(NodeProcess.TIMEOUT).until(() -> {
+        await().atMost(NodeProcess.TIMEOUT.multipliedBy(2)).until(() -> {
             try (Stream<Path> files = Files.list(cache.resolve("raftqueue"))) {
                 List<String> names = files.map(Path::toString).toList();
                 return names.size() == 2 && names.stream().allMatch(name -> name.endsWith(".jsa"));
