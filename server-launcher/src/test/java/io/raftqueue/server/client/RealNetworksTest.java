@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.Message;
 import io.raftqueue.MessageState;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import java.io.IOException;
@@ -51,6 +52,41 @@ class RealNetworksTest extends ProxiedNodeFixture {
             }
             return response;
         });
+
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+
+        assertThat(node.queueStats(name).acked()).isEqualTo(1);
+    }
+
+    /** While an ack is in transit, the next message of its group is neither ready, in transit nor running. */
+    @Test
+    void workUntilEmptyDoesNotDiscardTheNextMessageOfAGroup() {
+        for (int i = 0; i < 4; i++) {
+            queue.send("a large message", SendOptions.none().group("a"));
+        }
+        var downloads = new AtomicInteger();
+        onEveryRequest(request -> {
+            if (applying(DeliveryCommand.Ack.class).test(request)) {
+                Thread.sleep(500);
+            }
+            String response = forward(request);
+            if (response.contains("a large message")) {
+                downloads.incrementAndGet();
+            }
+            return response;
+        });
+
+        assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
+
+        assertThat(node.queueStats(name).acked()).isEqualTo(4);
+        // A stall can still cost a download, but not one after each of the three acks.
+        assertThat(downloads).as("downloads").hasValueBetween(4, 6);
+    }
+
+    @Test
+    void workUntilEmptyProcessesAMessageWhoseResponseWasLost() {
+        queue.send("a");
+        injectFaults(applying(DeliveryCommand.Lease.class), ProxiedNodeFixture::dropResponse);
 
         assertThat(run("work", name, "--until-empty", "--", "true").code()).isZero();
 

@@ -134,6 +134,9 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Whether the workers are being closed, so that no command may start. */
     private volatile boolean draining;
 
+    /** Whether the latest workers have started a command. */
+    private volatile boolean madeProgress;
+
     private volatile long lastHandledNanos;
     /** Whether the command has been executed successfully at least once, whatever its result. */
     private volatile boolean everRan;
@@ -170,7 +173,8 @@ public final class WorkCommand extends SingleQueueCommand {
             try (QueueClient client = connect(cluster)) {
                 while (client != null && !isStopping()) {
                     work(client, lease, leased -> handle(children, timeout, leased));
-                    if (!isStopping() && !client.isFetching(queue) && isEmpty(client, lease)) {
+                    // After progress, the last ack may have unblocked the next message of its group.
+                    if (!isStopping() && !madeProgress && !client.isFetching(queue) && isEmpty(client, lease)) {
                         break;
                     }
                 }
@@ -217,6 +221,7 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Runs workers until the command stops or, with {@code --until-empty}, they are idle. */
     private void work(QueueClient client, Duration lease, QueueClient.Job job) throws InterruptedException {
         draining = false;
+        madeProgress = false;
         lastHandledNanos = System.nanoTime();
         var workers = new ArrayList<Worker>();
         try {
@@ -257,7 +262,7 @@ public final class WorkCommand extends SingleQueueCommand {
         }
     }
 
-    /** Only a lease proves that nothing is left: the last ack may have unblocked the next message of its group. */
+    /** Only a lease proves that nothing can be leased: workers also count as idle after {@link #MAX_IDLE}. */
     private boolean isEmpty(QueueClient client, Duration lease) throws InterruptedException {
         try {
             List<Leased> next = client.lease(queue, 1, Duration.ZERO, lease);
@@ -306,6 +311,7 @@ public final class WorkCommand extends SingleQueueCommand {
     }
 
     private Settlement run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
+        madeProgress = true;
         MessageProcess process;
         try {
             process = MessageProcess.start(children, command, queue, leased);
