@@ -1,5 +1,15 @@
 package io.raftqueue.http;
 
+import static org.assertj.core.api.Assertions.catchThrowable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import io.raftqueue.ClosedException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.internal.queue.Command;
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,7 +35,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Work is abandoned or undone when a client has disconnected or its request has timed out. */
 @Timeout(180)
 class AbandonedRequestsTest {
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
+    private final InMemoryReplica replica = fixture.replica;
+    private final List<RaftQueue<?>> handles = new CopyOnWriteArrayList<>();
     private HttpAdapter http;
 
     /** Overridden for TLS. */
@@ -35,7 +50,7 @@ class AbandonedRequestsTest {
 
     @BeforeEach
     void start() throws IOException {
-        http = serve(node).start();
+        http = serve(recordingHandles()).start();
         assertThat(request("POST /queues/default/messages:batch", "[1,2,3]").status())
                 .isEqualTo(201);
         await().until(() -> http.inFlightCount() == 0);
@@ -45,6 +60,27 @@ class AbandonedRequestsTest {
     void stop() {
         await().until(() -> http.inFlightCount() == 0);
         http.close();
+    }
+
+    /** Returns the node with all its interfaces, and adds the queue handles that it gives out to {@link #handles}. */
+    private RaftNode recordingHandles() {
+        Class<?> type = node.getClass();
+        return (RaftNode) Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
+            try {
+                Object result = method.invoke(node, arguments);
+                if (result instanceof RaftQueue<?> handle) {
+                    handles.add(handle);
+                }
+                return result;
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        });
+    }
+
+    /** The server closes the handle of a request when it detects that the client has disconnected. */
+    private boolean isAnyHandleClosed() {
+        return handles.stream().anyMatch(handle -> catchThrowable(handle::size) instanceof ClosedException);
     }
 
     private RawHttp.RawResponse request(String line, String body) throws IOException {
@@ -59,13 +95,13 @@ class AbandonedRequestsTest {
 
     @Test
     void disconnectBeforeResponseRemovesNothing() throws IOException {
-        CompletableFuture<Void> taking = node.holdTakes();
+        replica.hold();
         try (RawHttp disconnecting = begin("POST /queues/default/receive?max=3")) {
-            await().until(() -> taking.getNumberOfDependents() == 1);
+            await().until(() -> replica.heldCommands() == 1);
             assertThat(disconnecting.socket.isConnected()).isTrue();
         }
-        await("the disconnect is detected").until(() -> node.closedHandles() == 1);
-        taking.complete(null);
+        await("the disconnect is detected").until(() -> isAnyHandleClosed());
+        replica.release();
         await().until(() -> http.inFlightCount() == 0);
 
         assertThat(request("GET /queues/default/messages", null).text())
@@ -76,12 +112,12 @@ class AbandonedRequestsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void disconnectJustBeforeResponseRemovesNothing(boolean killed) throws IOException {
-        CompletableFuture<Void> taking = node.holdTakes();
+        replica.hold();
         try (RawHttp disconnecting = begin("POST /queues/default/receive?max=3")) {
-            await().pollInterval(Duration.ofMillis(1)).until(() -> taking.getNumberOfDependents() == 1);
+            await().pollInterval(Duration.ofMillis(1)).until(() -> replica.heldCommands() == 1);
             (killed ? disconnecting.raw : disconnecting.socket).close();
         }
-        taking.complete(null);
+        replica.release();
         await().until(() -> http.inFlightCount() == 0);
 
         assertThat(request("GET /queues/default/messages", null).text())
@@ -91,16 +127,15 @@ class AbandonedRequestsTest {
     /** The client may still be reading, and the response must hold even if the node is killed right afterwards. */
     @Test
     void halfClosedClientIsRejectedOnlyAfterMessagesAreReturned() throws IOException {
-        CompletableFuture<Void> taking = node.holdTakes();
-        CompletableFuture<Void> returning = node.holdReturns();
+        replica.hold();
         try (RawHttp halfClosed = begin("POST /queues/default/receive?max=3&wait=60s")) {
-            await().until(() -> taking.getNumberOfDependents() == 1);
+            await().until(() -> replica.heldCommands() == 1);
             halfClosed.socket.shutdownOutput();
-            await().until(() -> node.closedHandles() == 1 || http.inFlightCount() == 0);
-            taking.complete(null);
-            await().until(() -> returning.getNumberOfDependents() == 1 || http.inFlightCount() == 0);
+            await().until(() -> isAnyHandleClosed() || http.inFlightCount() == 0);
+            replica.holdOnly(Command.PutBack.class);
+            await().until(() -> replica.heldCommands() == 1 || http.inFlightCount() == 0);
             assertThat(http.inFlightCount()).isEqualTo(1);
-            returning.complete(null);
+            replica.release();
             RawHttp.RawResponse response = halfClosed.read();
             assertThat(response.status()).isEqualTo(408);
             assertThat(response.text()).contains("urn:raftqueue:not-applied:hung-up", "nothing was removed");
@@ -113,8 +148,8 @@ class AbandonedRequestsTest {
     void responseTimeoutReturnsMessages() throws IOException {
         var larger = new byte[12 << 20]; // larger than the socket buffers
         node.queue("large", PayloadCodec.raw())
-                .sendAsync(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
-        CompletableFuture<Void> returning = node.holdReturns();
+                .send(new EncodedMessage(0, larger, "application/octet-stream", Map.of(), Instant.EPOCH, null));
+        replica.holdOnly(Command.PutBack.class);
         try (var shortTimeout = serve(node)
                         .tuned(l -> new Limits(
                                 l.bodyBytes(),
@@ -126,8 +161,9 @@ class AbandonedRequestsTest {
                         .start();
                 var slow = new RawHttp(shortTimeout.address())) {
             slow.write("POST /queues/large/receive HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> node.queueStats("large").depth() == 0);
-            returning.complete(null);
+            await().until(() -> replica.heldCommands() == 1);
+            assertThat(node.queueStats("large").depth()).isZero();
+            replica.release();
             await().until(() -> node.queueStats("large").depth() == 1);
         }
     }
@@ -136,21 +172,23 @@ class AbandonedRequestsTest {
     @Tag("slow")
     void timedOutPurgeNeverStarts() throws IOException {
         List<RawHttp> clients = new ArrayList<>();
+        int barriers = replica.barriers.get();
+        CompletableFuture<Void> reads = replica.holdReads();
         try {
-            synchronized (node) { // holding the lock blocks all calls
                 for (int i = 0; i < 4; i++) {
-                    clients.add(begin("GET /queues/default/messages"));
+                    clients.add(begin("GET /queues/default/messages?timeout=1m"));
                 }
-                await().until(() -> http.inFlightCount() == 4);
+                await("all threads for blocking calls are busy").until(() -> replica.barriers.get() == barriers + 4);
                 RawHttp late = begin("DELETE /queues/default/messages?timeout=100ms");
                 clients.add(late);
                 assertThat(late.read().status()).isEqualTo(504);
-            }
+            reads.complete(null);
             for (RawHttp client : clients.subList(0, 4)) {
                 assertThat(client.read().status()).isEqualTo(200);
             }
             assertThat(request("GET /queues/default/messages", null).text()).contains("\"payload\":1");
         } finally {
+            reads.complete(null);
             for (RawHttp client : clients) {
                 client.close();
             }

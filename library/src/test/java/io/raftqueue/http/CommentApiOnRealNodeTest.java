@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the same contract against a real node, with a log, a state machine and Raft. */
+/** Runs the same contract against a node with a log and Raft. */
 @Tag("slow")
 class CommentApiOnRealNodeTest extends CommentApiTest {
     @Override

@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -25,7 +26,9 @@ class CommentApiTest {
     private HttpAdapter http;
 
     RaftNode startNode() {
-        return new InMemoryNode();
+        var fixture = SingleNodeFixture.forLargeMessages();
+        fixture.replica.status = SampleStatus.LEADER;
+        return fixture.node;
     }
 
     String address() {

@@ -1,5 +1,8 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +23,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Building and starting the adapter. */
 class HttpAdapterTest {
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
 
     @ParameterizedTest
     @ValueSource(strings = {":0", "0.0.0.0:0", "[::]:0"})

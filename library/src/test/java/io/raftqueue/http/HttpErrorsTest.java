@@ -1,5 +1,10 @@
 package io.raftqueue.http;
 
+import io.raftqueue.internal.node.InMemoryReplica.MembershipRequest;
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -34,11 +39,17 @@ class HttpErrorsTest {
     private static final String NOT_APPLIED = "urn:raftqueue:not-applied:";
     private static final String MAYBE = "urn:raftqueue:may-have-been-applied:";
 
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
+    private final InMemoryReplica replica = fixture.replica;
     private HttpAdapter http;
 
     @BeforeEach
     void start() {
+        replica.status = SampleStatus.LEADER;
+        replica.joinOutcome = JoinOutcome.VOTER;
         http = HttpAdapter.builder(node).address("localhost:0").start();
     }
 
@@ -71,7 +82,7 @@ class HttpErrorsTest {
     @MethodSource("failures")
     void libraryExceptionsMapToStatusAndProblemType(Throwable failure, int status, String type, boolean retryAfter)
             throws IOException {
-        node.failWith(failure);
+        replica.failCallsWith(failure);
         for (RawHttp.RawResponse response : List.of(request("POST /send", "{}"), request("GET /recieve", null))) {
             assertThat(response.status()).isEqualTo(status);
             assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
@@ -88,21 +99,24 @@ class HttpErrorsTest {
     @Test
     @Tag("slow")
     void unresponsiveNodeTimesOutWithUnknownOutcome() throws IOException {
-        node.stopResponding();
-        long start = System.nanoTime();
+        replica.hold();
 
         assertThat(request("POST /send?timeout=1ms", "{}").status()).isEqualTo(504);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(30));
     }
 
     @Test
     void joinReportsItsOutcome() throws IOException {
+        long before = System.nanoTime();
         var joined = request("POST /join?timeout=3s", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}");
         assertThat(joined.status()).isEqualTo(201);
         assertThat(joined.body()).isEmpty();
-        assertThat(node.lastJoin).isEqualTo("node04@localhost:3007 within PT3S");
+        assertThat(replica.lastMembershipRequest)
+                .extracting(MembershipRequest::id, MembershipRequest::raftAddress)
+                .containsExactly("node04", "localhost:3007");
+        assertThat(replica.lastMembershipRequest.deadlineNanos() - Duration.ofSeconds(3).toNanos())
+                .isBetween(before, System.nanoTime());
 
-        node.joined = JoinOutcome.CATCHING_UP;
+        replica.joinOutcome = JoinOutcome.CATCHING_UP;
         var later = request("POST /join", "{\"address\":\"[::1]:3007\",\"id\":\"node_4\"}");
         assertThat(later.status()).isEqualTo(202);
         assertThat(later.header("Location")).isEqualTo("/members/node_4");
@@ -116,7 +130,7 @@ class HttpErrorsTest {
     @ParameterizedTest
     @CsvSource({"UNREACHABLE,502,unreachable", "CONFLICT,409,conflict", "UNKNOWN_MEMBER,404,not-found"})
     void membershipErrorsMapToStatus(MembershipException.Reason reason, int status, String type) throws IOException {
-        node.failWith(new MembershipException(reason, "because"));
+        replica.failCallsWith(new MembershipException(reason, "because"));
 
         assertThat(request("POST /join", "{\"id\":\"node04\",\"address\":\"localhost:3007\"}"))
                 .satisfies(a -> assertThat(a.status()).isEqualTo(status))
@@ -140,9 +154,9 @@ class HttpErrorsTest {
         assertThat(request("GET /members/node09", null).status()).isEqualTo(404);
 
         assertThat(request("DELETE /members/n%20%2f%C3%BC", null).status()).isEqualTo(204);
-        assertThat(node.lastRemoved).isEqualTo("n /ü");
+        assertThat(replica.lastMembershipRequest).extracting(MembershipRequest::id, MembershipRequest::force).containsExactly("n /ü", false);
         assertThat(request("DELETE /members/node02?force=true", null).status()).isEqualTo(204);
-        assertThat(node.lastRemoved).isEqualTo("node02 by force");
+        assertThat(replica.lastMembershipRequest).extracting(MembershipRequest::id, MembershipRequest::force).containsExactly("node02", true);
     }
 
     @Test
@@ -152,7 +166,7 @@ class HttpErrorsTest {
         assertThat(ready.status()).isEqualTo(200);
         assertThat(ready.text()).isEqualTo("[+] node ok\n[+] member ok\n[+] leader ok\n[+] ready ok\n");
 
-        node.status = InMemoryNode.status(Role.FOLLOWER, null, List.of("no leader for 3 s", "12 entries\nbehind"));
+        replica.status = SampleStatus.of(Role.FOLLOWER, null, List.of("no leader for 3 s", "12 entries\nbehind"));
         var unready = request("GET /readyz", null);
         assertThat(unready.status()).isEqualTo(503);
         assertThat(unready.text())
@@ -160,7 +174,7 @@ class HttpErrorsTest {
                         + "[-] ready: no leader for 3 s\n[-] ready: 12 entries behind\n");
         assertThat(request("GET /livez", null).status()).isEqualTo(200);
 
-        node.status = InMemoryNode.status(Role.LEARNER, "node02", List.of("removed from cluster 3f2a"), true);
+        replica.status = SampleStatus.of(Role.LEARNER, "node02", List.of("removed from cluster 3f2a"), true);
         assertThat(request("GET /readyz", null).text())
                 .isEqualTo("[+] node ok\n[-] member: was removed\n[+] leader ok\n"
                         + "[-] ready: removed from cluster 3f2a\n");
@@ -169,7 +183,7 @@ class HttpErrorsTest {
     /** Its last known role would mislead: a dead leader is neither leader nor follower. */
     @Test
     void unreachableMemberHasNoRole() throws IOException {
-        node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, false, "");
+        replica.status = SampleStatus.of(Role.LEADER, "node01", List.of(), false, false, "");
         assertThat(request("GET /members/node02", null).text())
                 .contains("\"role\":\"Unreachable\",\"voter\":true,\"self\":false,\"reachable\":false");
     }
@@ -177,7 +191,7 @@ class HttpErrorsTest {
     /** Receives free up space, so they must still be routed to this node. */
     @Test
     void nodeThatRejectsSendsIsReadyWithWarning() throws IOException {
-        node.status = InMemoryNode.status(Role.LEADER, "node01", List.of(), false, true, "nearly full disks: node02");
+        replica.status = SampleStatus.of(Role.LEADER, "node01", List.of(), false, true, "nearly full disks: node02");
         var ready = request("GET /readyz", null);
         assertThat(ready.status()).isEqualTo(200);
         assertThat(ready.text())

@@ -1,5 +1,9 @@
 package io.raftqueue.http;
 
+import io.raftqueue.internal.queue.Command;
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,7 +33,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HttpLimitsTest {
     private static final int LIMIT = 1 << 20;
 
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
+    private final InMemoryReplica replica = fixture.replica;
     private HttpAdapter http;
 
     private void start(UnaryOperator<Limits> tuning) {
@@ -174,7 +182,7 @@ class HttpLimitsTest {
             for (int i = 0; i < 3; i++) {
                 waiting.add(begin("GET /receive?wait=60s"));
             }
-            await().until(() -> node.waiting("default") == 3);
+            await().until(() -> fixture.waiting("default") == 3);
 
             var response = get("/receive?wait=60s");
             assertThat(response.status()).isEqualTo(429);
@@ -190,7 +198,7 @@ class HttpLimitsTest {
         // Disconnecting frees their slots.
         await().until(() -> http.inFlightCount() == 0);
         try (RawHttp next = begin("GET /receive?wait=60s")) {
-            await().until(() -> node.waiting("default") == 1);
+            await().until(() -> fixture.waiting("default") == 1);
             assertThat(next.socket.isConnected()).isTrue();
         }
     }
@@ -204,7 +212,7 @@ class HttpLimitsTest {
     @Test
     void healthEndpointsAreServedUnderOverload() throws Exception {
         start(l -> requests(l, 2));
-        node.stopResponding();
+        CompletableFuture<Void> reads = replica.holdReads();
         try (RawHttp first = begin("POST /queues/q/receive");
                 RawHttp second = begin("POST /queues/q/receive")) {
             await().until(() -> http.inFlightCount() == 2);
@@ -216,6 +224,8 @@ class HttpLimitsTest {
                         .isEqualTo(405);
             }
             assertThat(List.of(first, second)).noneMatch(client -> client.socket.isClosed());
+        } finally {
+            reads.complete(null);
         }
     }
 
@@ -224,12 +234,12 @@ class HttpLimitsTest {
         start(l -> connections(l, 4));
         var idleClients = new ArrayList<RawHttp>();
         try (RawHttp waiting = begin("GET /receive?wait=60s")) {
-            await().until(() -> node.waiting("default") == 1);
+            await().until(() -> fixture.waiting("default") == 1);
             for (int i = 0; i < 10; i++) {
                 idleClients.add(new RawHttp(http.address()));
                 assertThat(get("/livez").status()).isEqualTo(200);
             }
-            node.queue("default", PayloadCodec.raw()).sendAsync(message("for who waits"));
+            node.queue("default", PayloadCodec.raw()).send(message("for who waits"));
             assertThat(waiting.read().text()).contains("for who waits");
         } finally {
             for (RawHttp client : idleClients) {
@@ -304,7 +314,7 @@ class HttpLimitsTest {
             for (int i = 0; i < 3; i++) {
                 waiting.add(begin("GET /receive?wait=60s"));
             }
-            await().until(() -> node.waiting("default") == 3);
+            await().until(() -> fixture.waiting("default") == 3);
             assertThat(get("/receive?wait=60s").status()).isEqualTo(429);
             assertThat(get("/livez").status()).isEqualTo(200);
         } finally {
@@ -320,27 +330,27 @@ class HttpLimitsTest {
         // Larger than the socket buffers.
         var large =
                 new EncodedMessage(0, new byte[12 << 20], "application/octet-stream", Map.of(), Instant.EPOCH, null);
-        node.queue("large", PayloadCodec.raw()).sendAsync(large);
+        node.queue("large", PayloadCodec.raw()).send(large);
         assertThat(RawHttp.once(http.address(), "PUT /queues/later", "{}").status())
                 .isEqualTo(201);
         try (RawHttp waiting = begin("POST /queues/later/receive?wait=60s");
                 RawHttp slow = begin("POST /queues/large/receive")) {
-            await().until(() -> node.waiting("later") == 1);
+            await().until(() -> fixture.waiting("later") == 1);
             await().until(() -> node.queueStats("large").depth() == 0);
             assertThat(slow.socket.getInputStream().read()).isEqualTo('H');
 
-            node.queue("large", PayloadCodec.raw()).sendAsync(large);
+            node.queue("large", PayloadCodec.raw()).send(large);
             var rejected = RawHttp.once(http.address(), "POST /queues/large/receive", null);
             assertThat(rejected.status()).isEqualTo(429);
             assertThat(rejected.text()).contains("urn:raftqueue:not-applied:overloaded", "nothing was removed");
             assertThat(get("/queues/large/messages").status()).isEqualTo(429);
 
-            node.queue("later", PayloadCodec.raw()).sendAsync(large);
+            node.queue("later", PayloadCodec.raw()).send(large);
             assertThat(waiting.read().status()).isEqualTo(429);
             await("the message is returned")
                     .until(() -> node.queueStats("later").depth() == 1);
 
-            node.queue("default", PayloadCodec.raw()).sendAsync(message("small"));
+            node.queue("default", PayloadCodec.raw()).send(message("small"));
             assertThat(get("/receive").text()).contains("small");
         }
         await().until(() -> http.inFlightCount() == 0);
@@ -352,9 +362,9 @@ class HttpLimitsTest {
         start(l -> l);
         var disconnecting = new RawHttp(http.address());
         disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-        await().until(() -> node.waiting("default") == 1);
+        await().until(() -> fixture.waiting("default") == 1);
         disconnecting.close();
-        await().until(() -> node.waiting("default") == 0);
+        await().until(() -> fixture.waiting("default") == 0);
 
         RawHttp.once(http.address(), "POST /send HTTP/1.1", List.of(), "{}".getBytes(StandardCharsets.UTF_8));
         assertThat(get("/recieve").header("Message-Id")).isEqualTo("1");
@@ -365,11 +375,11 @@ class HttpLimitsTest {
         start(l -> l);
         var disconnecting = new RawHttp(http.address());
         disconnecting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-        await().until(() -> node.waiting("default") == 1);
+        await().until(() -> fixture.waiting("default") == 1);
         disconnecting.socket.setSoLinger(true, 0);
         disconnecting.close();
 
-        await().until(() -> node.waiting("default") == 0);
+        await().until(() -> fixture.waiting("default") == 0);
     }
 
     @Test
@@ -377,7 +387,7 @@ class HttpLimitsTest {
         start(l -> l);
         try (var client = new RawHttp(http.address())) {
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-            await().pollDelay(Duration.ofMillis(400)).until(() -> node.waiting("default") == 1);
+            await().pollDelay(Duration.ofMillis(400)).until(() -> fixture.waiting("default") == 1);
             client.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\nGET /stats HTTP/1.1\r\nHost: x\r\n\r\n");
             for (String content : List.of("a", "b")) {
                 RawHttp.once(
@@ -423,7 +433,7 @@ class HttpLimitsTest {
             idle.write("GET /stats HTTP/1.1\r\nHost: x\r\n\r\n");
             assertThat(idle.read().status()).isEqualTo(200);
             waiting.write("GET /receive?wait=60s HTTP/1.1\r\nHost: x\r\n\r\n");
-            await().until(() -> node.waiting("default") == 1);
+            await().until(() -> fixture.waiting("default") == 1);
             long start = System.nanoTime();
             http.close();
 
@@ -446,13 +456,13 @@ class HttpLimitsTest {
                 "POST /send HTTP/1.1",
                 List.of(),
                 "{\"content\":\"kept\"}".getBytes(StandardCharsets.UTF_8));
-        CompletableFuture<Void> removed = node.holdTakes();
+        replica.hold();
         try (var taking = new RawHttp(http.address())) {
             taking.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> removed.getNumberOfDependents() == 1);
+            await().until(() -> replica.heldCommands() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
-            removed.complete(null);
+            replica.release();
 
             assertThat(taking.read().text()).contains("kept");
             closed.get(60, TimeUnit.SECONDS);
@@ -463,15 +473,16 @@ class HttpLimitsTest {
     @ValueSource(strings = {"GET /recieve?wait=60s", "GET /receive?wait=60s", "POST /queues/default/receive?wait=60s"})
     void shutdownDeliversMessageBeingRemovedForLongPoll(String take) throws Exception {
         start(l -> l);
-        assertThat(node.waiting("default")).as("waiters of a queue that exists").isZero();
+        node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
         try (var waiting = new RawHttp(http.address())) {
             waiting.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> node.waiting("default") == 1);
-            CompletableFuture<Void> removed = node.holdTakes();
-            node.queue("default", PayloadCodec.raw()).sendAsync(message("kept"));
+            await().until(() -> fixture.waiting("default") == 1);
+            replica.holdOnly(Command.Take.class);
+            node.queue("default", PayloadCodec.raw()).send(message("kept"));
+            await().until(() -> replica.heldCommands() == 1);
             CompletableFuture<Void> closed = CompletableFuture.runAsync(http::close);
             await("no new connections").until(this::refusesConnections);
-            removed.complete(null);
+            replica.release();
 
             assertThat(waiting.read().text()).contains("kept");
             closed.get(60, TimeUnit.SECONDS);
@@ -487,11 +498,11 @@ class HttpLimitsTest {
     @ValueSource(strings = {"GET /recieve?wait=60s", "POST /queues/default/receive?wait=60s"})
     void shutdownWithoutLeaderDoesNotReportEmptyQueue(String take) throws Exception {
         start(l -> l);
-        assertThat(node.waiting("default")).as("waiters of a queue that exists").isZero();
+        node.configureQueue("default", settings -> settings).join(); // a receive from a missing queue gets 404
         try (var waiting = new RawHttp(http.address())) {
             waiting.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> node.waiting("default") == 1);
-            node.failWith(new NoLeaderException("no leader"));
+            await().until(() -> fixture.waiting("default") == 1);
+            replica.leaderless(true);
             http.close();
 
             var response = waiting.read();
@@ -503,8 +514,8 @@ class HttpLimitsTest {
     @Test
     void shutdownEndsLongPollWhoseBodyArrivesLate() throws Exception {
         start(l -> l);
-        node.queue("q", PayloadCodec.raw()).sendAsync(message("x"));
-        node.queue("q", PayloadCodec.raw()).pollAsync();
+        node.queue("q", PayloadCodec.raw()).send(message("x"));
+        node.queue("q", PayloadCodec.raw()).poll();
         try (var late = new RawHttp(http.address())) {
             late.write("POST /queues/q/receive?wait=60s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n"
                     + "Expect: 100-continue\r\n\r\n");
@@ -531,15 +542,18 @@ class HttpLimitsTest {
     @ValueSource(strings = {"GET /recieve", "POST /queues/default/receive"})
     void shutdownReportsUnfinishedTakeAsOutcomeUnknown(String take) throws Exception {
         start(l -> l);
-        CompletableFuture<Void> unfinished = node.holdTakes();
+        node.queue("default", PayloadCodec.raw()).send(message("in doubt"));
+        replica.hold();
         try (var client = new RawHttp(http.address())) {
             client.write(take + " HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-            await().until(() -> unfinished.getNumberOfDependents() == 1);
+            await().until(() -> replica.heldCommands() == 1);
             http.close();
 
             var response = client.read();
             assertThat(response.status()).isEqualTo(504);
             assertThat(response.text()).contains("urn:raftqueue:may-have-been-applied:outcome-unknown");
+        } finally {
+            replica.release();
         }
     }
 

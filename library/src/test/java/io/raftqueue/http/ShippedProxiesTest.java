@@ -1,5 +1,9 @@
 package io.raftqueue.http;
 
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -36,7 +40,10 @@ class ShippedProxiesTest {
     /** {@code -Dproxy.waitSeconds=70} outlasts the default timeouts of both programs. */
     private static final Duration LONG_POLL = Duration.ofSeconds(Long.getLong("proxy.waitSeconds", 1));
 
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
     private final List<HttpAdapter> servers = new ArrayList<>();
     private ReverseProxy proxy;
     private String address;
@@ -88,7 +95,7 @@ class ShippedProxiesTest {
         node.configureQueue("orders", settings -> settings).join(); // a receive from a missing queue gets 404
         var receiver = new RawHttp(address);
         receiver.write("POST /queues/orders/receive?wait=10m HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n");
-        await().atMost(TIMEOUT).until(() -> node.waiting("orders") == 1);
+        await().atMost(TIMEOUT).until(() -> fixture.waiting("orders") == 1);
         return receiver;
     }
 
@@ -106,7 +113,7 @@ class ShippedProxiesTest {
         start(file);
         beginLongPoll().close();
 
-        await().atMost(TIMEOUT).until(() -> node.waiting("orders") == 0);
+        await().atMost(TIMEOUT).until(() -> fixture.waiting("orders") == 0);
         assertThat(send("order 1")).isEqualTo(201);
         assertThat(stored()).contains("order 1");
     }
@@ -122,7 +129,7 @@ class ShippedProxiesTest {
 
         start(file);
         try (RawHttp receiver = beginLongPoll()) {
-            await().during(LONG_POLL).atMost(LONG_POLL.plus(TIMEOUT)).until(() -> node.waiting("orders") == 1);
+            await().during(LONG_POLL).atMost(LONG_POLL.plus(TIMEOUT)).until(() -> fixture.waiting("orders") == 1);
             assertThat(send("order 1")).isEqualTo(201);
             assertThat(receiver.read().text()).contains("order 1");
         }

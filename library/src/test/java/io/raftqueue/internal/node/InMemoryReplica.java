@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import java.util.function.Predicate;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MemberStatus;
@@ -62,7 +63,9 @@ public class InMemoryReplica implements Replica {
     private final Map<String, ReplicatedQueueStats> stats = new ConcurrentHashMap<>();
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
     private final Queue<Held> held = new ArrayDeque<>();
-    private volatile boolean holding;
+    private volatile Predicate<Command> holding = command -> false;
+    private volatile CompletableFuture<Void> reads = CompletableFuture.completedFuture(null);
+    private volatile @Nullable Throwable failure;
     private final Queue<Runnable> heldResponses = new ArrayDeque<>();
     private volatile boolean holdingResponses;
     private volatile boolean leaderless;
@@ -104,6 +107,17 @@ public class InMemoryReplica implements Replica {
     /** Overrides the result of the next command, for limits that take too long to reach. */
     public final AtomicReference<@Nullable Result> nextResult = new AtomicReference<>();
 
+    /** If set, replaces the status of a healthy single node. */
+    public volatile @Nullable NodeStatus status;
+
+    /** If set, joins succeed with this outcome, and removals succeed too. */
+    public volatile @Nullable JoinOutcome joinOutcome;
+
+    /** A join or a removal, with the arguments that the other does not have left empty. */
+    public record MembershipRequest(String id, String raftAddress, boolean force, long deadlineNanos) {}
+
+    public volatile @Nullable MembershipRequest lastMembershipRequest;
+
     volatile Thread thread;
 
     public InMemoryReplica(NodeOptions options) {
@@ -117,18 +131,38 @@ public class InMemoryReplica implements Replica {
 
     /** Holds all further commands. */
     public void hold() {
-        holding = true;
+        holding = command -> true;
     }
 
     /** Applies the held commands and stops holding. */
     public void release() {
-        engine.execute(() -> {
-            holding = false; // on the engine thread, so that new commands cannot overtake held ones
-            while (!held.isEmpty()) {
-                Held next = held.remove();
-                respond(next.response(), apply(next.command()), next.late());
-            }
-        });
+        engine.execute(() -> releaseAndHold(command -> false));
+    }
+
+    /** Applies the held commands, and holds further ones only if they are of this type. */
+    public void holdOnly(Class<? extends Command> type) {
+        CompletableFuture.runAsync(() -> releaseAndHold(command -> type.isInstance(command.unwrap())), engine)
+                .join();
+    }
+
+    /** Runs on the engine thread, so that new commands cannot overtake held ones. */
+    private void releaseAndHold(Predicate<Command> further) {
+        holding = further;
+        while (!held.isEmpty()) {
+            Held next = held.remove();
+            respond(next.response(), apply(next.command()), next.late());
+        }
+    }
+
+    /** Holds all further read barriers until the returned future is completed. */
+    public CompletableFuture<Void> holdReads() {
+        reads = new CompletableFuture<>();
+        return reads;
+    }
+
+    /** Makes all further commands, read barriers and membership changes fail with this exception. */
+    public void failCallsWith(Throwable cause) {
+        failure = cause;
     }
 
     /** Times out the held commands. They may still be applied later. */
@@ -177,6 +211,9 @@ public class InMemoryReplica implements Replica {
         if (failingCommand.compareAndSet(command.unwrap().getClass(), null)) {
             throw new StackOverflowError();
         }
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
         if (closed) {
             return CompletableFuture.failedFuture(new ClosedException("closed"));
         }
@@ -192,7 +229,7 @@ public class InMemoryReplica implements Replica {
                 }
             } else if (full && command.bodies() > 0) {
                 response.completeExceptionally(new StorageFullException("no room"));
-            } else if (holding) {
+            } else if (holding.test(command)) {
                 held.add(new Held(command, response, late));
             } else if (response.isDone()) {
                 late.accept(null); // cancelled before it was proposed
@@ -280,9 +317,12 @@ public class InMemoryReplica implements Replica {
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         barriers.incrementAndGet();
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
         return leaderless
                 ? CompletableFuture.failedFuture(new NoLeaderException("no leader"))
-                : CompletableFuture.runAsync(() -> behind = false, engine);
+                : reads.thenRunAsync(() -> behind = false, engine);
     }
 
     @Override
@@ -425,6 +465,9 @@ public class InMemoryReplica implements Replica {
 
     @Override
     public NodeStatus status() {
+        if (status != null) {
+            return status;
+        }
         return new NodeStatus(
                 id(),
                 "3f2a",
@@ -466,14 +509,29 @@ public class InMemoryReplica implements Replica {
 
     @Override
     public CompletableFuture<JoinOutcome> join(String id, String raftAddress, long deadlineNanos) {
-        return CompletableFuture.failedFuture(new MembershipException(
-                MembershipException.Reason.UNREACHABLE, "nothing answers at " + raftAddress + "; nothing changed"));
+        return changeMembership(
+                new MembershipRequest(id, raftAddress, false, deadlineNanos),
+                new MembershipException(
+                        MembershipException.Reason.UNREACHABLE,
+                        "nothing answers at " + raftAddress + "; nothing changed"));
     }
 
     @Override
     public CompletableFuture<Void> remove(String id, boolean force, long deadlineNanos) {
-        return CompletableFuture.failedFuture(
-                new MembershipException(MembershipException.Reason.UNKNOWN_MEMBER, "there is no member " + id));
+        return changeMembership(
+                        new MembershipRequest(id, "", force, deadlineNanos),
+                        new MembershipException(MembershipException.Reason.UNKNOWN_MEMBER, "there is no member " + id))
+                .thenApply(outcome -> null);
+    }
+
+    private CompletableFuture<JoinOutcome> changeMembership(MembershipRequest request, MembershipException refusal) {
+        lastMembershipRequest = request;
+        if (failure != null) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return joinOutcome == null
+                ? CompletableFuture.failedFuture(refusal)
+                : CompletableFuture.completedFuture(joinOutcome);
     }
 
     @Override

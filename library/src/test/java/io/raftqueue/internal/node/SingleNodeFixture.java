@@ -94,6 +94,16 @@ public final class SingleNodeFixture implements AutoCloseable {
                         .open();
     }
 
+    /** Returns a node whose size limits are far above those of an HTTP server in front of it. */
+    public static SingleNodeFixture forLargeMessages() {
+        return new SingleNodeFixture(64 << 20, 16 << 20);
+    }
+
+    /** Returns the number of callers on the node that wait for a message of this queue. */
+    public int waiting(String queue) {
+        return node.consumers.callerCount(queue);
+    }
+
     /** Starts the mode's proxy, and returns the address for the client. */
     private String route(AccessMode mode, HttpAdapter server) {
         return switch (mode) {

@@ -86,6 +86,11 @@ public final class LocalConsumers {
         return waitQueues.size();
     }
 
+    /** Returns the number of callers that have no result from this queue yet. For tests. */
+    public int callerCount(String queue) {
+        return waitQueuesOf(queue).stream().mapToInt(WaitingCallers::size).sum();
+    }
+
     /** Applies {@code action} to a wait queue, and retries with a new one if it was just retired. */
     private void withCallers(String queue, FetchMode mode, Predicate<WaitingCallers> action) {
         String key = queue

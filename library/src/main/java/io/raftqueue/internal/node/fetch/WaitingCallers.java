@@ -616,6 +616,10 @@ final class WaitingCallers {
         return !mode.leases() && !fetches.isEmpty();
     }
 
+    synchronized int size() {
+        return waitQueue.size;
+    }
+
     String queue() {
         return queue;
     }

@@ -6,7 +6,7 @@ import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
-import io.raftqueue.http.InMemoryNode;
+import io.raftqueue.http.SampleStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** The descriptions of node and queue health issues. */
 class HealthIssuesTest {
     private static List<String> ofNodes(String leader, boolean otherReachable, String sendsRefused) {
-        return NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
+        return NodeHealth.of(SampleStatus.of(Role.FOLLOWER, leader, List.of(), false, otherReachable, sendsRefused))
                 .stream()
                 .map(HealthIssue::description)
                 .toList();
@@ -85,7 +85,7 @@ class HealthIssuesTest {
 
     @Test
     void removedNodeReportsOnlyRemoval() {
-        assertThat(NodeHealth.of(InMemoryNode.status(Role.FOLLOWER, null, List.of("removed"), true)))
+        assertThat(NodeHealth.of(SampleStatus.of(Role.FOLLOWER, null, List.of("removed"), true)))
                 .extracting(HealthIssue::kind)
                 .containsExactly("removed");
     }

@@ -1,12 +1,14 @@
 package io.raftqueue.internal.http.server;
 
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Message;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.http.InMemoryNode;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
@@ -44,7 +46,11 @@ class RequestBodyTest {
     private static final String HEAD = " HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\n";
     private static final String SEND = "POST /queues/q/messages";
 
-    private final InMemoryNode node = new InMemoryNode();
+    @AutoClose
+    private final SingleNodeFixture fixture = SingleNodeFixture.forLargeMessages();
+
+    private final RaftNode node = fixture.node;
+    private final InMemoryReplica replica = fixture.replica;
 
     /** The connection of each request. */
     private final List<HttpServerConnection> connections = new CopyOnWriteArrayList<>();
@@ -131,8 +137,8 @@ class RequestBodyTest {
     }
 
     /**
-     * Sends a request with a body and without a {@link DisconnectWatcher}. It completes once the node's lock is
-     * released.
+     * Sends a request with a body and without a {@link DisconnectWatcher}. It completes once the replica serves
+     * reads.
      */
     private void sendBlockedRequest(RawHttp client, String... headers) throws IOException {
         client.write(request("GET /queues/q/messages", "{}", headers));
@@ -158,12 +164,12 @@ class RequestBodyTest {
             client.write(request(SEND, "a"));
             assertStoredAs(1, client.read());
             until(() -> server.inFlightCount() == 0);
-            synchronized (node) {
+            CompletableFuture<Void> reads = replica.holdReads();
                 sendBlockedRequest(client);
                 client.write(request(SEND, "b") + chunked("c") + request(SEND, "d"));
                 until(() -> !readsAreResumed());
                 assertThat(connections).hasSize(2);
-            }
+            reads.complete(null);
             assertThat(client.read().status()).isEqualTo(200);
             for (int id = 2; id <= 4; id++) {
                 assertStoredAs(id, client.read());
@@ -179,11 +185,11 @@ class RequestBodyTest {
     void halfClosedClientGetsItsResponse(String header) throws IOException {
         node.queue("q", PayloadCodec.string()).sendAsync("a").join();
         try (var client = new RawHttp(server.address())) {
-            synchronized (node) {
+            CompletableFuture<Void> reads = replica.holdReads();
                 sendBlockedRequest(client, header);
                 client.socket.shutdownOutput();
                 until(() -> !readsAreResumed());
-            }
+            reads.complete(null);
             assertThat(client.read().status()).isEqualTo(200);
             assertThat(client.read()).isNull();
         }
@@ -206,13 +212,13 @@ class RequestBodyTest {
 
     @Test
     void resetSuspendsReads() throws IOException {
-        synchronized (node) {
+        CompletableFuture<Void> reads = replica.holdReads();
             try (var client = new RawHttp(server.address())) {
                 sendBlockedRequest(client);
                 client.socket.setSoLinger(true, 0);
             }
             until(() -> !readsAreResumed());
-        }
+        reads.complete(null);
     }
 
     /**
@@ -284,13 +290,13 @@ class RequestBodyTest {
     @ValueSource(booleans = {false, true})
     void disconnectAfterBodyRemovesNothing(boolean resets) throws IOException {
         node.queue("q", PayloadCodec.string()).sendAsync("a").join();
-        CompletableFuture<Void> taking = node.holdTakes();
+        replica.hold();
         try (var client = new RawHttp(server.address())) {
             client.write(request("POST /queues/q/receive", "{}"));
-            until(() -> taking.getNumberOfDependents() == 1);
+            until(() -> replica.heldCommands() == 1);
             client.socket.setSoLinger(resets, 0);
         }
-        taking.complete(null);
+        replica.release();
         until(() -> server.inFlightCount() == 0 && node.queueStats("q").depth() == 1);
     }
 
@@ -299,10 +305,6 @@ class RequestBodyTest {
         byte[] await = new ClientRequest.Await(List.of(new ClientRequest.Watch("q", false)), 60_000)
                 .encode(ClientRequest.VERSION, null);
         String poll = request("POST /client", new String(await, StandardCharsets.ISO_8859_1));
-        try (RaftNode real = RaftNode.temporary()) {
-            real.awaitReady(Duration.ofSeconds(30));
-            server.close();
-            server = serve(real);
             try (var disconnecting = new RawHttp(server.address())) {
                 disconnecting.write(poll);
                 until(() -> server.inFlightCount() == 1);
@@ -312,10 +314,9 @@ class RequestBodyTest {
                 client.write(poll);
                 until(() -> server.inFlightCount() == 1);
                 client.write(request(SEND, "b"));
-                real.queue("q", PayloadCodec.string()).send("a");
+                node.queue("q", PayloadCodec.string()).send("a");
                 assertThat(client.read().status()).isEqualTo(200);
                 assertStoredAs(2, client.read());
             }
-        }
     }
 }

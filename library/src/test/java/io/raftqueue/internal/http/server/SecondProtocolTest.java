@@ -1,8 +1,9 @@
 package io.raftqueue.internal.http.server;
 
+import org.junit.jupiter.api.AutoClose;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.http.InMemoryNode;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.access.ClientRole;
@@ -27,6 +28,9 @@ class SecondProtocolTest {
     private static final ErrorFormat XML =
             (error, bare) -> bare.withBody("text/xml", "<Error>" + error.problem() + "</Error>");
 
+    @AutoClose
+    private final SingleNodeFixture fixture = new SingleNodeFixture();
+
     private UndertowServer server;
     private String sender;
     private String browser;
@@ -41,16 +45,15 @@ class SecondProtocolTest {
         };
         Protocol xml = context -> context.routes()
                 .add("POST", "/xml", new Route(full, Permission.onQueue(ClientRole.SEND, "q"), XML, 4, Set.of()));
-        var node = new InMemoryNode();
         HostPort listen = HostPort.parse("address", "localhost:0", HostPort.Use.BIND_ANY_PORT);
         server = UndertowServer.start(
-                node,
+                fixture.node,
                 listen,
                 listen.resolve(),
                 Limits.defaults(Limits.DEFAULT_BODY_BYTES),
                 Set.of(),
                 new AccessControl(new CurrentAccess(access), null, false),
-                List.of(new RestApi(node), xml));
+                List.of(new RestApi(fixture.node), xml));
     }
 
     @AfterEach
