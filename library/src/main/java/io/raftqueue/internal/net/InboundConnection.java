@@ -21,6 +21,10 @@ final class InboundConnection {
     private static final int TLS_HANDSHAKE = 0x16;
 
     final Socket socket;
+
+    /** The position in the order in which the port accepted its connections. */
+    private final long sequence;
+
     volatile boolean greeted;
     volatile boolean receivedFrame;
     /** Whether the remote process is a member. */
@@ -38,8 +42,9 @@ final class InboundConnection {
 
     private volatile long processId;
 
-    InboundConnection(Socket socket) {
+    InboundConnection(Socket socket, long sequence) {
         this.socket = socket;
+        this.sequence = sequence;
     }
 
     /**
@@ -93,15 +98,16 @@ final class InboundConnection {
     }
 
     /**
-     * Whether the same process opened both connections for the same kind of messages, so that this one supersedes the
-     * other.
+     * Whether the same process opened both connections for the same kind of messages, and this one later, so that it
+     * supersedes the other.
      */
     boolean replaces(InboundConnection other) {
         TlsConnection thisTls = tls;
         TlsConnection otherTls = other.tls;
-        return other != this
+        return sequence > other.sequence
                 && thisTls != null
                 && otherTls != null
+                && greeted
                 && other.greeted
                 && other.processId == processId
                 && otherTls.peerNames().equals(thisTls.peerNames())

@@ -61,6 +61,9 @@ public final class PeerPort {
     private volatile boolean closed;
     private volatile @Nullable Thread acceptor;
 
+    /** The number of accepted connections. Confined to the accept thread. */
+    private long accepted;
+
     /** Receives events on the threads that read the connections. The source is the address of the other end. */
     public interface Listener {
         /** Called when the peer has presented a member's certificate, before its greeting. */
@@ -138,7 +141,7 @@ public final class PeerPort {
     }
 
     private void admit(Socket socket) throws IOException {
-        InboundConnection connection = new InboundConnection(socket);
+        InboundConnection connection = new InboundConnection(socket, ++accepted);
         boolean isRead = false;
         try {
             for (InboundConnection evicted :
@@ -218,11 +221,16 @@ public final class PeerPort {
         }
     }
 
-    /** Closes superseded connections: a member that reconnects may have lost the old one without this side noticing. */
-    private void closeReplaced(InboundConnection newest) throws IOException {
+    /**
+     * Closes superseded connections: a member that reconnects may have lost the old one without this side noticing. Each
+     * connection has its own thread, so the one that was just greeted may be the older one.
+     */
+    private void closeReplaced(InboundConnection greeted) throws IOException {
         for (InboundConnection other : inbound) {
-            if (newest.replaces(other)) {
+            if (greeted.replaces(other)) {
                 other.socket.close();
+            } else if (other.replaces(greeted)) {
+                greeted.socket.close();
             }
         }
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** The eviction order when the Raft port has too many connections. */
 class InboundConnectionTest {
     private static InboundConnection connection(boolean greeted, boolean receivedFrame, long lastFrameAt) {
-        var connection = new InboundConnection(new Socket());
+        var connection = new InboundConnection(new Socket(), 0);
         connection.greeted = greeted;
         connection.receivedFrame = receivedFrame;
         connection.lastFrameAt = lastFrameAt;

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -68,7 +67,7 @@ class RaftPortAuthenticationTest {
         log.close();
     }
 
-    private static SSLContext context(TestAuthority.Issued... issued) throws Exception {
+    static SSLContext context(TestAuthority.Issued... issued) throws Exception {
         SSLContext context = SSLContext.getInstance("TLS");
         KeyManager[] keys = issued.length == 0
                 ? null
@@ -239,16 +238,7 @@ class RaftPortAuthenticationTest {
         socket.setSSLParameters(parameters);
         socket.getOutputStream().write(Frames.greeting(7));
         assertThat(socket.getInputStream().read()).isPositive();
-        await().until(() -> isWaitingForFrames(socket));
         return socket;
-    }
-
-    /** The node sends its first keepalive before it has processed the greeting, which decides what is replaced. */
-    private static boolean isWaitingForFrames(Socket socket) {
-        return Thread.getAllStackTraces().entrySet().stream()
-                .filter(thread -> thread.getKey().getName().matches("raftqueue-from-.*:" + socket.getLocalPort()))
-                .flatMap(thread -> Stream.of(thread.getValue()))
-                .anyMatch(frame -> frame.getMethodName().equals("readLength"));
     }
 
     private static boolean isClosedByPeer(Socket socket) throws IOException {
