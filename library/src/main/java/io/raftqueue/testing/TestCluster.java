@@ -41,7 +41,7 @@ public final class TestCluster implements AutoCloseable {
     /** Below Linux's ephemeral port range, where an outgoing connection could take the port while its node is down. */
     private static final int FIRST_PORT = 10_000;
 
-    private static final int LAST_PORT = 32_000;
+    private static final int LAST_PORT = 20_000;
 
     private final Path directory;
     private final List<String> members;

@@ -1,30 +1,30 @@
 package io.raftqueue.http;
 
-import static org.assertj.core.api.Assertions.catchThrowable;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
-import io.raftqueue.ClosedException;
-import io.raftqueue.RaftQueue;
-import io.raftqueue.internal.queue.Command;
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.ClosedException;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.server.Limits;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.queue.Command;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,17 +65,18 @@ class AbandonedRequestsTest {
     /** Returns the node with all its interfaces, and adds the queue handles that it gives out to {@link #handles}. */
     private RaftNode recordingHandles() {
         Class<?> type = node.getClass();
-        return (RaftNode) Proxy.newProxyInstance(type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
-            try {
-                Object result = method.invoke(node, arguments);
-                if (result instanceof RaftQueue<?> handle) {
-                    handles.add(handle);
-                }
-                return result;
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
-        });
+        return (RaftNode) Proxy.newProxyInstance(
+                type.getClassLoader(), type.getInterfaces(), (proxy, method, arguments) -> {
+                    try {
+                        Object result = method.invoke(node, arguments);
+                        if (result instanceof RaftQueue<?> handle) {
+                            handles.add(handle);
+                        }
+                        return result;
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
     }
 
     /** The server closes the handle of a request when it detects that the client has disconnected. */
@@ -175,13 +176,13 @@ class AbandonedRequestsTest {
         int barriers = replica.barriers.get();
         CompletableFuture<Void> reads = replica.holdReads();
         try {
-                for (int i = 0; i < 4; i++) {
-                    clients.add(begin("GET /queues/default/messages?timeout=1m"));
-                }
-                await("all threads for blocking calls are busy").until(() -> replica.barriers.get() == barriers + 4);
-                RawHttp late = begin("DELETE /queues/default/messages?timeout=100ms");
-                clients.add(late);
-                assertThat(late.read().status()).isEqualTo(504);
+            for (int i = 0; i < 4; i++) {
+                clients.add(begin("GET /queues/default/messages?timeout=1m"));
+            }
+            await("all threads for blocking calls are busy").until(() -> replica.barriers.get() == barriers + 4);
+            RawHttp late = begin("DELETE /queues/default/messages?timeout=100ms");
+            clients.add(late);
+            assertThat(late.read().status()).isEqualTo(504);
             reads.complete(null);
             for (RawHttp client : clients.subList(0, 4)) {
                 assertThat(client.read().status()).isEqualTo(200);

@@ -1,11 +1,11 @@
 package io.raftqueue.http;
 
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

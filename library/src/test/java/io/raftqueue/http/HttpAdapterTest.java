@@ -1,12 +1,10 @@
 package io.raftqueue.http;
 
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -17,6 +15,7 @@ import java.net.URLClassLoader;
 import java.util.Arrays;
 import java.util.List;
 import javax.management.ObjectName;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

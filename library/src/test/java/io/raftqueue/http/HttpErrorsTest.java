@@ -1,10 +1,5 @@
 package io.raftqueue.http;
 
-import io.raftqueue.internal.node.InMemoryReplica.MembershipRequest;
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.RaftNode;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -17,8 +12,12 @@ import io.raftqueue.NodeFailedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueFullException;
+import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.InMemoryReplica.MembershipRequest;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,7 +113,8 @@ class HttpErrorsTest {
         assertThat(replica.lastMembershipRequest)
                 .extracting(MembershipRequest::id, MembershipRequest::raftAddress)
                 .containsExactly("node04", "localhost:3007");
-        assertThat(replica.lastMembershipRequest.deadlineNanos() - Duration.ofSeconds(3).toNanos())
+        assertThat(replica.lastMembershipRequest.deadlineNanos()
+                        - Duration.ofSeconds(3).toNanos())
                 .isBetween(before, System.nanoTime());
 
         replica.joinOutcome = JoinOutcome.CATCHING_UP;
@@ -154,9 +155,13 @@ class HttpErrorsTest {
         assertThat(request("GET /members/node09", null).status()).isEqualTo(404);
 
         assertThat(request("DELETE /members/n%20%2f%C3%BC", null).status()).isEqualTo(204);
-        assertThat(replica.lastMembershipRequest).extracting(MembershipRequest::id, MembershipRequest::force).containsExactly("n /ü", false);
+        assertThat(replica.lastMembershipRequest)
+                .extracting(MembershipRequest::id, MembershipRequest::force)
+                .containsExactly("n /ü", false);
         assertThat(request("DELETE /members/node02?force=true", null).status()).isEqualTo(204);
-        assertThat(replica.lastMembershipRequest).extracting(MembershipRequest::id, MembershipRequest::force).containsExactly("node02", true);
+        assertThat(replica.lastMembershipRequest)
+                .extracting(MembershipRequest::id, MembershipRequest::force)
+                .containsExactly("node02", true);
     }
 
     @Test

@@ -1,17 +1,15 @@
 package io.raftqueue.http;
 
-import io.raftqueue.internal.queue.Command;
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.server.Limits;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.queue.Command;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -399,7 +398,7 @@ class HttpLimitsTest {
 
             assertThat(client.read().text()).contains("\"a\"");
             assertThat(client.read().text()).contains("\"b\"");
-            assertThat(client.read().text()).contains("applied_index");
+            assertThat(client.read().text()).contains("\"state\":\"Leader\"");
         }
     }
 

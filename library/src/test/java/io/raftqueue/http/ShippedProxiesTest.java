@@ -1,14 +1,12 @@
 package io.raftqueue.http;
 
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.RaftNode;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.ReverseProxy;
@@ -23,6 +21,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

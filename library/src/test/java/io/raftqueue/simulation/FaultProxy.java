@@ -8,17 +8,18 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,12 +27,13 @@ import java.util.regex.Pattern;
 /**
  * A loopback proxy for plain HTTP/1.1 that simulates a bad network in front of one server. The link can be delayed,
  * narrowed, frozen and cut, and each request can suffer a {@link Fault}. All settings can be changed at any time. Request
- * bodies need a Content-Length. Thread-safe.
+ * bodies need a Content-Length. {@link #tcp} carries any other protocol, without faults. Thread-safe.
  */
 public final class FaultProxy implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: *(\\d+)");
     private static final int BLANK_LINE = 0x0d0a0d0a;
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final int WINDOW_BYTES = 64 << 20;
     private static final int REPEAT_TIMEOUT_MILLIS = 60_000;
 
     /** What happens to one request. */
@@ -65,12 +67,11 @@ public final class FaultProxy implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
-    private final ServerSocket listening;
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+    private final LoopbackServer listening = new LoopbackServer();
     private final Map<Fault, AtomicInteger> counts = new ConcurrentHashMap<>();
     private final Direction upload = new Direction();
     private final Direction download = new Direction();
-    private volatile int serverPort;
+    private volatile String serverAddress;
     private volatile Function<Request, Fault> faults = request -> Fault.NONE;
     private volatile long oneWayNanos;
     private volatile long bytesPerSecond;
@@ -78,23 +79,35 @@ public final class FaultProxy implements AutoCloseable {
 
     /** @param server the server's loopback address, ending in {@code :port} */
     public FaultProxy(String server) {
-        forwardTo(server);
-        try {
-            listening = new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        startDaemon(this::accept);
+        this(server, true);
+    }
+
+    private FaultProxy(String server, boolean http) {
+        serverAddress = server;
+        listening.start((number, client) -> {
+            try (Socket target = connect()) {
+                if (http) {
+                    new Connection(client, target).forwardRequests();
+                } else {
+                    forwardBytes(client, target);
+                }
+            }
+        });
+    }
+
+    /** Returns a proxy that does not look at the bytes, for Raft ports, TLS and other protocols. */
+    public static FaultProxy tcp(String server) {
+        return new FaultProxy(server, false);
     }
 
     /** Returns {@code host:port}. */
     public String address() {
-        return "localhost:" + listening.getLocalPort();
+        return listening.address();
     }
 
     /** Sets the server for new connections. */
     public void forwardTo(String server) {
-        serverPort = Integer.parseInt(server.substring(server.lastIndexOf(':') + 1));
+        serverAddress = server;
     }
 
     /** Adds this round-trip time to each exchange. */
@@ -144,13 +157,7 @@ public final class FaultProxy implements AutoCloseable {
 
     /** Closes all open connections. New ones are still accepted. */
     public void cut() {
-        for (Socket socket : open) {
-            try {
-                socket.close();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+        listening.cut();
     }
 
     /** Returns how many requests were selected for this fault. */
@@ -176,26 +183,20 @@ public final class FaultProxy implements AutoCloseable {
         thread.start();
     }
 
-    private void accept() throws IOException {
-        while (true) {
-            Socket client = listening.accept();
-            open.add(client);
-            startDaemon(() -> {
-                try (client;
-                        Socket server = connect()) {
-                    client.setTcpNoDelay(true);
-                    new Connection(client, server).forwardRequests();
-                } finally {
-                    open.remove(client);
-                }
-            });
-        }
+    private Socket connect() throws IOException {
+        return LoopbackServer.connect(serverAddress);
     }
 
-    private Socket connect() throws IOException {
-        var server = new Socket(InetAddress.getLoopbackAddress(), serverPort);
-        server.setTcpNoDelay(true);
-        return server;
+    private void forwardBytes(Socket client, Socket server) throws IOException, InterruptedException {
+        if (bytesPerSecond > 0) {
+            client.setReceiveBufferSize(BUFFER_BYTES); // otherwise the kernel buffers seconds of traffic
+        }
+        startDaemon(() -> {
+            try (client) {
+                download.carry(server, client);
+            }
+        });
+        upload.carry(client, server);
     }
 
     /** Reads the head of a request or response. */
@@ -214,16 +215,56 @@ public final class FaultProxy implements AutoCloseable {
         return new Request(text, length.find() ? Integer.parseInt(length.group(1)) : 0);
     }
 
+    /** @param bytes empty at the end of the stream */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Packet(long dueNanos, byte[] bytes) {}
+
+    /** More precise than {@link Thread#sleep}, which rounds to milliseconds. */
+    public static void parkUntil(long dueNanos) {
+        for (long left = dueNanos - System.nanoTime(); left > 0; left = dueNanos - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+
     /** One direction of the link. */
     private final class Direction {
         private long busyUntil = System.nanoTime();
+
+        /** Forwards a stream to its end. Packets are delayed concurrently, so the delay does not limit the rate. */
+        void carry(Socket from, Socket to) throws IOException, InterruptedException {
+            BlockingQueue<Packet> inFlight = new LinkedBlockingQueue<>();
+            // Like a TCP window, this makes the sender wait for a narrow or frozen link.
+            var window = new Semaphore(bytesPerSecond > 0 ? 2 * BUFFER_BYTES : WINDOW_BYTES);
+            startDaemon(() -> {
+                try {
+                    InputStream in = from.getInputStream();
+                    byte[] buffer = new byte[BUFFER_BYTES];
+                    for (int read = in.read(buffer); read > 0; read = in.read(buffer)) {
+                        window.acquire(read);
+                        inFlight.add(new Packet(System.nanoTime() + oneWayNanos, Arrays.copyOf(buffer, read)));
+                    }
+                } finally {
+                    inFlight.add(new Packet(System.nanoTime(), new byte[0]));
+                }
+            });
+            try {
+                for (Packet next = inFlight.take(); next.bytes().length > 0; next = inFlight.take()) {
+                    parkUntil(next.dueNanos());
+                    write(to.getOutputStream(), next.bytes(), next.bytes().length);
+                    window.release(next.bytes().length);
+                }
+                awaitThaw();
+            } finally {
+                window.release(BUFFER_BYTES); // lets the reader go on to notice that its socket is closed
+            }
+        }
 
         void write(OutputStream out, byte[] bytes, int length) throws IOException, InterruptedException {
             for (int from = 0; from < length; ) {
                 long rate = bytesPerSecond;
                 int slice = (int) Math.min(length - from, rate == 0 ? length : Math.max(1, rate / 100));
                 if (rate > 0) {
-                    TimeUnit.NANOSECONDS.sleep(reserve(TimeUnit.SECONDS.toNanos(slice) / rate));
+                    parkUntil(reserve(TimeUnit.SECONDS.toNanos(slice) / rate));
                 }
                 awaitThaw();
                 out.write(bytes, from, slice);
@@ -231,12 +272,12 @@ public final class FaultProxy implements AutoCloseable {
             }
         }
 
-        /** Returns the time until the link has carried what is ahead of this slice. */
+        /** Returns the time at which the link has carried what is ahead of this slice. */
         private synchronized long reserve(long nanos) {
             long now = System.nanoTime();
             long wait = Math.max(0, busyUntil - now);
             busyUntil = now + wait + nanos;
-            return wait;
+            return now + wait;
         }
     }
 
@@ -348,12 +389,7 @@ public final class FaultProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            listening.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        cut();
+        listening.close();
         thaw();
     }
 }

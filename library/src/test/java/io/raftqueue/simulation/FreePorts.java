@@ -9,15 +9,16 @@ import java.util.stream.IntStream;
 
 /**
  * Hands out unused loopback ports. They lie below Linux's ephemeral range (32768 and up), where an outgoing connection
- * could take a port before its node listens on it, or while that node restarts.
+ * could take a port before its node listens on it, or while that node restarts. They lie above the ports that
+ * {@link io.raftqueue.testing.TestCluster} picks at random, for the same reason.
  *
  * <p>Another test JVM must not take it then either. Each JVM therefore reserves a block of ports by listening on the
  * first of them until it exits, which also separates concurrent builds.
  */
 public final class FreePorts {
-    private static final int LOWEST = 10_000;
-    private static final int BLOCK_SIZE = 1_000;
-    private static final int BLOCKS = 22;
+    private static final int LOWEST = 20_000;
+    private static final int BLOCK_SIZE = 750;
+    private static final int BLOCKS = 17;
 
     private static final ServerSocket RESERVATION = reserveBlock();
     private static final int FIRST = RESERVATION.getLocalPort() + 1;

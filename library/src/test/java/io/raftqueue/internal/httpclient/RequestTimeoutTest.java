@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.simulation.FaultProxy;
+import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;

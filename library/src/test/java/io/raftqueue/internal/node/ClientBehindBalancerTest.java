@@ -13,6 +13,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -39,13 +40,11 @@ class ClientBehindBalancerTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
-    private final Balancer balancer = new Balancer(this::forward);
+    private final StubServer balancer = StubServer.withRule(this::forward);
     private final RaftQueueClient client =
             RaftQueueClient.builder().to(balancer.address()).open();
     private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
     private final AtomicInteger requests = new AtomicInteger();
-
-    ClientBehindBalancerTest() throws IOException {}
 
     /** The rules of these tests are meant for the requests of their calls, not for the one that opens the session. */
     @BeforeEach
@@ -62,7 +61,7 @@ class ClientBehindBalancerTest {
     }
 
     private byte[] forward(int connection, byte[] request) throws IOException {
-        return Balancer.forward(http.address(), request);
+        return StubServer.forward(http.address(), request);
     }
 
     private List<String> stored() {
@@ -74,7 +73,7 @@ class ClientBehindBalancerTest {
     void proxy503IsOutcomeUnknown() {
         balancer.rule = (connection, request) -> {
             byte[] unused = forward(connection, request);
-            return Balancer.proxyResponse(503);
+            return StubServer.proxyResponse(503);
         };
         CompletableFuture<Long> first = queue.withTimeout(Duration.ofSeconds(1)).sendAsync("a");
         await().until(first::isDone);
@@ -90,7 +89,7 @@ class ClientBehindBalancerTest {
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
             fixture.replica.full(true);
-            return requests.incrementAndGet() == 1 ? Balancer.proxyResponse(502) : response;
+            return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
         };
 
         assertThatThrownBy(() -> queue.send("a"))
@@ -114,7 +113,7 @@ class ClientBehindBalancerTest {
                 if (firstCallerLeaves) {
                     await().until(first.join()::isDone);
                 }
-                return Balancer.forward(cutOffHttp.address(), request);
+                return StubServer.forward(cutOffHttp.address(), request);
             };
             first.complete((firstCallerLeaves ? queue.withTimeout(Duration.ofSeconds(1)) : queue).sendAsync("a"));
             await().until(() -> !stored().isEmpty());
@@ -181,7 +180,7 @@ class ClientBehindBalancerTest {
                     return forward(connection, request);
                 }
             }
-            return Balancer.proxyResponse(429);
+            return StubServer.proxyResponse(429);
         };
         var unused = queue.sendAsync("before");
         started.join();
@@ -195,27 +194,27 @@ class ClientBehindBalancerTest {
     /** The cluster creates a session on its first request, and rejects a session that starts with the second. */
     @Test
     void secondRequestIsRetriedAfterFirstWasRejected() {
-        balancer.rule = (connection, request) -> Balancer.proxyResponse(401);
+        balancer.rule = (connection, request) -> StubServer.proxyResponse(401);
         assertThatThrownBy(() -> queue.send("refused")).isInstanceOf(NotAllowedException.class);
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            return requests.incrementAndGet() == 1 ? Balancer.proxyResponse(502) : response;
+            return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
         };
         queue.send("a");
 
         assertThat(stored()).containsExactly("a");
     }
 
-    private void limitRequestsTo(int bytes, Balancer.Rule others) {
+    private void limitRequestsTo(int bytes, StubServer.Rule others) {
         balancer.rule = (connection, request) ->
-                request.length > bytes ? Balancer.proxyResponse(413) : others.respond(connection, request);
+                request.length > bytes ? StubServer.proxyResponse(413) : others.respond(connection, request);
     }
 
     @Test
     void undeliverableRetryDoesNotBlockOtherRequests() {
         balancer.rule = (connection, request) -> {
             limitRequestsTo(900, this::forward);
-            return Balancer.proxyResponse(502);
+            return StubServer.proxyResponse(502);
         };
         CompletableFuture<Long> large = queue.sendAsync("l".repeat(1_000));
         await().until(large::isDone);
@@ -252,8 +251,8 @@ class ClientBehindBalancerTest {
                 HttpAdapter cutOffHttp =
                         HttpAdapter.builder(cutOff.node).address("localhost:0").start()) {
             cutOff.replica.leaderless(true);
-            balancer.rule =
-                    (connection, request) -> Balancer.forward((connection == 0 ? cutOffHttp : http).address(), request);
+            balancer.rule = (connection, request) ->
+                    StubServer.forward((connection == 0 ? cutOffHttp : http).address(), request);
             queue.send("a");
         }
         assertThat(stored()).containsExactly("a");
@@ -261,7 +260,7 @@ class ClientBehindBalancerTest {
 
     @Test
     void listingQueuesFailsAtTheCallDeadline() {
-        balancer.rule = (connection, request) -> Balancer.NO_RESPONSE;
+        balancer.rule = (connection, request) -> StubServer.NO_RESPONSE;
         try (RaftQueueClient shortTimeout = RaftQueueClient.builder()
                 .to(balancer.address())
                 .timeout(SHORT_TIMEOUT)
@@ -289,7 +288,7 @@ class ClientBehindBalancerTest {
 
         assertThat(Thread.interrupted()).isTrue();
         assertThat(sent).map(CompletableFuture::join).containsExactly(1L, 2L);
-        await().until(balancer.open::isEmpty);
+        await().until(() -> balancer.openConnections() == 0);
     }
 
     @Test
@@ -310,7 +309,7 @@ class ClientBehindBalancerTest {
         balancer.rule = (connection, request) -> {
             if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {
                 requests.incrementAndGet();
-                return Balancer.NO_RESPONSE;
+                return StubServer.NO_RESPONSE;
             }
             return forward(connection, request);
         };

@@ -20,6 +20,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FaultProxy.Fault;
+import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -49,7 +50,7 @@ class ClientLanesTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture(16 << 20, 1 << 20);
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
-    private final Balancer balancer = new Balancer(this::forward);
+    private final StubServer balancer = StubServer.withRule(this::forward);
     private final RaftQueueClient client = RaftQueueClient.builder()
             .to(balancer.address())
             .timeout(Duration.ofSeconds(30))
@@ -58,8 +59,6 @@ class ClientLanesTest {
     private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
     private final CompletableFuture<Void> largeArrived = new CompletableFuture<>();
     private final CompletableFuture<Void> largeMayPass = new CompletableFuture<>();
-
-    ClientLanesTest() throws IOException {}
 
     @AfterEach
     void close() throws IOException {
@@ -71,7 +70,7 @@ class ClientLanesTest {
     }
 
     private byte[] forward(int connection, byte[] request) throws IOException {
-        return Balancer.forward(http.address(), request);
+        return StubServer.forward(http.address(), request);
     }
 
     private void holdLargeRequests() {
@@ -261,7 +260,7 @@ class ClientLanesTest {
         balancer.rule = (connection, request) -> {
             if (request.length > LARGE_BYTES) {
                 delayed.complete(request);
-                return Balancer.NO_RESPONSE;
+                return StubServer.NO_RESPONSE;
             }
             return forward(connection, request);
         };
@@ -345,7 +344,7 @@ class ClientLanesTest {
                 }
                 evicted.complete(null);
             }
-            return Balancer.proxyResponse(502);
+            return StubServer.proxyResponse(502);
         };
 
         assertThatThrownBy(() -> orders.send("pay")).isInstanceOf(OutcomeUnknownException.class);

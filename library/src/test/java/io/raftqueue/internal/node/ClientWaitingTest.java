@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueueClient;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -32,14 +33,12 @@ class ClientWaitingTest {
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
-    private final Balancer balancer = new Balancer(this::forward);
+    private final StubServer balancer = StubServer.withRule(this::forward);
     private final RaftQueueClient client =
             RaftQueueClient.builder().to(balancer.address()).open();
     private final RaftQueue<String> orders = client.queue("orders", PayloadCodec.string());
     private final AtomicInteger waits = new AtomicInteger();
     private final AtomicInteger writes = new AtomicInteger();
-
-    ClientWaitingTest() throws IOException {}
 
     @AfterEach
     void close() throws IOException {
@@ -57,7 +56,7 @@ class ClientWaitingTest {
     private byte[] forward(int connection, byte[] request) throws IOException {
         waits.addAndGet(is(AWAIT_LEASE, request) ? 1 : 0);
         writes.addAndGet(is(APPLY, request) ? 1 : 0);
-        return Balancer.forward(http.address(), request);
+        return StubServer.forward(http.address(), request);
     }
 
     /** A node confirms a wait with a read barrier shortly after it has begun, as it does a request for stats. */
@@ -80,7 +79,7 @@ class ClientWaitingTest {
     void lostResponseIsRecoveredWithoutASecondDelivery() {
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            return is(AWAIT_LEASE, request) ? Balancer.proxyResponse(502) : response;
+            return is(AWAIT_LEASE, request) ? StubServer.proxyResponse(502) : response;
         };
         var delivery = orders.leaseAsync(1, LONG);
         awaitWaitingOnTheNode();

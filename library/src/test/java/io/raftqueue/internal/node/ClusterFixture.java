@@ -8,6 +8,8 @@ import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.SetupTimeoutException;
 import java.nio.file.Files;
@@ -17,18 +19,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
  * A cluster of real nodes in this JVM, with sockets on free loopback ports and data directories. Nodes are numbered
  * from 1 and named node01, node02 and so on.
  */
-public final class ClusterFixture implements AutoCloseable {
+public class ClusterFixture implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final List<Integer> ports;
+    private final Map<Integer, FaultProxy> links = new ConcurrentSkipListMap<>();
     private final Map<Integer, RaftNode> running = new ConcurrentSkipListMap<>();
+    private BiConsumer<Integer, RaftNodeBuilder> options = (node, builder) -> {};
 
     /** Chooses the ports; starts nothing. */
     public ClusterFixture(Path directory, int nodes) {
@@ -38,22 +43,41 @@ public final class ClusterFixture implements AutoCloseable {
 
     /** Starts a cluster with static membership and waits for a leader. */
     public static ClusterFixture started(Path directory, int nodes) {
-        var cluster = new ClusterFixture(directory, nodes);
-        boolean restart = Files.exists(cluster.directory(1));
+        return new ClusterFixture(directory, nodes).startAll();
+    }
+
+    /** Sets options for the nodes that start from now on, by their number. */
+    public final ClusterFixture with(BiConsumer<Integer, RaftNodeBuilder> more) {
+        options = options.andThen(more);
+        return this;
+    }
+
+    /** Puts a link with this bandwidth in front of each Raft port. Call it before any node starts. */
+    public final ClusterFixture withBandwidth(long bytesPerSecond) {
+        for (int node = 1; node <= ports.size(); node++) {
+            links.put(node, FaultProxy.tcp(bindAddress(node)).bandwidth(bytesPerSecond));
+        }
+        return with((node, builder) -> builder.bindAddress(bindAddress(node)));
+    }
+
+    /** Starts all nodes with static membership and waits for a leader. */
+    public final ClusterFixture startAll() {
+        int nodes = ports.size();
+        boolean restart = Files.exists(directory(1));
         for (int i = 1; i <= nodes; i++) {
-            cluster.start(i);
+            start(i);
         }
         if (restart) {
-            cluster.awaitLeader();
+            awaitLeader();
         } else {
             SetupTimeoutException.duringSetup(() -> {
                 for (int i = 1; i <= nodes; i++) { // a majority can elect a leader before the last node has joined
-                    awaitVoters(cluster.node(i), nodes);
+                    awaitVoters(node(i), nodes);
                 }
-                cluster.awaitLeader();
+                awaitLeader();
             });
         }
-        return cluster;
+        return this;
     }
 
     public static String id(int node) {
@@ -61,7 +85,16 @@ public final class ClusterFixture implements AutoCloseable {
     }
 
     public String raftAddress(int node) {
-        return "localhost:" + ports.get(node - 1);
+        FaultProxy link = links.get(node);
+        return link == null ? bindAddress(node) : link.address();
+    }
+
+    private String bindAddress(int node) {
+        return "localhost:" + port(node);
+    }
+
+    public int port(int node) {
+        return ports.get(node - 1);
     }
 
     public Path directory(int node) {
@@ -85,6 +118,7 @@ public final class ClusterFixture implements AutoCloseable {
     /** Starts or restarts a node with the startup mode that {@code configure} sets. */
     public RaftNode start(int node, UnaryOperator<RaftNodeBuilder> configure) {
         RaftNodeBuilder builder = RaftNode.builder().id(id(node)).directory(directory(node));
+        options.accept(node, builder);
         RaftNode started = configure.apply(builder).start();
         running.put(node, started);
         return started;
@@ -117,6 +151,24 @@ public final class ClusterFixture implements AutoCloseable {
             throw new IllegalStateException(id(node) + " is not running");
         }
         return found;
+    }
+
+    /** Returns the running nodes, in the order of their numbers. */
+    public List<RaftNode> nodes() {
+        return List.copyOf(running.values());
+    }
+
+    /** Returns the replica below a running node. */
+    protected final QueueBackend backend(int node) {
+        return ((ReplicatedNode) node(node)).backend;
+    }
+
+    /** Waits until all running nodes are in contact with all members. */
+    public void awaitContact() {
+        await().atMost(TIMEOUT)
+                .until(() -> running.values().stream()
+                        .flatMap(node -> node.status().members().stream())
+                        .allMatch(MemberStatus::reachable));
     }
 
     /** The queue {@code orders} of strings, on that node. */
@@ -187,5 +239,6 @@ public final class ClusterFixture implements AutoCloseable {
                 stop(node);
             }
         }
+        links.values().forEach(FaultProxy::close);
     }
 }

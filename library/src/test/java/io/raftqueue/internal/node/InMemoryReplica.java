@@ -1,6 +1,5 @@
 package io.raftqueue.internal.node;
 
-import java.util.function.Predicate;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MemberStatus;
@@ -45,6 +44,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

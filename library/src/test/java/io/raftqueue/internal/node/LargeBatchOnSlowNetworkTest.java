@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,26 +31,9 @@ class LargeBatchOnSlowNetworkTest {
 
     @Test
     void isStoredWithoutAnElection() throws Exception {
-        List<Integer> outside = FreePorts.of(3);
-        List<Integer> inside = FreePorts.of(3);
-        String[] members = new String[3];
-        List<RaftNode> nodes = new ArrayList<>();
-        try (var network = new ThrottledNetwork(BYTES_PER_SECOND)) {
-            for (int i = 0; i < 3; i++) {
-                members[i] = "node0" + (i + 1) + "=localhost:" + outside.get(i);
-                network.forward(outside.get(i), inside.get(i));
-            }
-            for (int i = 0; i < 3; i++) {
-                nodes.add(RaftNode.builder()
-                        .id("node0" + (i + 1))
-                        .members(members)
-                        .bindAddress("localhost:" + inside.get(i))
-                        .directory(directory.resolve("node0" + (i + 1)))
-                        .start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(60));
-            }
+        try (var cluster =
+                new ClusterFixture(directory, 3).withBandwidth(BYTES_PER_SECOND).startAll()) {
+            List<RaftNode> nodes = cluster.nodes();
             String term = term(nodes.get(0));
             // Through the leader, then through a follower, which must forward the batch first.
             for (RaftNode node : nodes.subList(0, 2)) {
@@ -66,8 +47,6 @@ class LargeBatchOnSlowNetworkTest {
                 assertThat(batch.join()).hasSize(MESSAGES);
             }
             assertThat(nodes).allSatisfy(node -> assertThat(term(node)).isEqualTo(term));
-        } finally {
-            nodes.forEach(RaftNode::close);
         }
     }
 }

@@ -5,11 +5,8 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,29 +29,11 @@ class SaturatedNetworkTest {
 
     @Test
     void sendsKeepCompleting() throws Exception {
-        List<Integer> outside = FreePorts.of(3);
-        List<Integer> inside = FreePorts.of(3);
-        String[] members = new String[3];
-        List<RaftNode> nodes = new ArrayList<>();
         AtomicBoolean stopped = new AtomicBoolean();
-        try (var network = new ThrottledNetwork(BYTES_PER_SECOND)) {
-            for (int i = 0; i < 3; i++) {
-                members[i] = "node0" + (i + 1) + "=localhost:" + outside.get(i);
-                network.forward(outside.get(i), inside.get(i));
-            }
-            for (int i = 0; i < 3; i++) {
-                nodes.add(RaftNode.builder()
-                        .id("node0" + (i + 1))
-                        .members(members)
-                        .bindAddress("localhost:" + inside.get(i))
-                        .directory(directory.resolve("node0" + (i + 1)))
-                        .start());
-            }
-            for (RaftNode node : nodes) {
-                node.awaitReady(Duration.ofSeconds(60));
-            }
+        try (var cluster =
+                new ClusterFixture(directory, 3).withBandwidth(BYTES_PER_SECOND).startAll()) {
             AtomicInteger acknowledged = new AtomicInteger();
-            for (RaftNode node : nodes) {
+            for (RaftNode node : cluster.nodes()) {
                 keepSending(node.queue("q", PayloadCodec.bytes()), acknowledged, stopped);
             }
             // A message crosses a link at most twice, so a quarter of the bandwidth is a conservative minimum.
@@ -69,7 +48,6 @@ class SaturatedNetworkTest {
             System.out.println("acknowledged in " + SECONDS + " s: " + acknowledged);
         } finally {
             stopped.set(true);
-            nodes.forEach(RaftNode::close);
         }
     }
 

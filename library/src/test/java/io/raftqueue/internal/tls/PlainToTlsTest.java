@@ -5,11 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeFigure;
 import io.raftqueue.RaftNode;
-import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Tls;
-import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.TestAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,12 +36,12 @@ class PlainToTlsTest {
     private static final int NODES = 3;
 
     private final TestAuthority shop = new TestAuthority("shop");
-    private final List<Integer> ports = FreePorts.of(NODES);
-    private final RaftNode[] nodes = new RaftNode[NODES];
+    private ClusterFixture cluster;
+
     /** Callers use another node while one is being restarted, as behind a load balancer. */
     private final ReadWriteLock routingLock = new ReentrantReadWriteLock();
 
-    private volatile int targetNode;
+    private volatile int targetNode = 1;
     private final AtomicInteger sent = new AtomicInteger();
     private volatile boolean stopped;
 
@@ -52,43 +50,28 @@ class PlainToTlsTest {
 
     @BeforeEach
     void open() {
-        for (int i = 0; i < NODES; i++) {
-            start(i, null);
-        }
+        cluster = ClusterFixture.started(directory, NODES);
     }
 
     @AfterEach
     void close() {
-        for (RaftNode node : nodes) {
-            node.close();
-        }
+        cluster.close();
     }
 
-    private void start(int i, @Nullable UnaryOperator<Tls> configureTls) {
-        String id = "node0" + (i + 1);
-        String[] members = new String[NODES];
-        for (int m = 0; m < NODES; m++) {
-            members[m] = "node0" + (m + 1) + "=localhost:" + ports.get(m);
-        }
-        RaftNodeBuilder builder = RaftNode.builder()
-                .id(id)
-                .directory(directory.resolve(id))
-                .members(members)
-                .jmx(false);
-        if (configureTls != null) {
-            builder.tls(configureTls.apply(Tls.pem(shop.member(id).writeTo(directory.resolve(id + ".pem")))));
-        }
-        nodes[i] = builder.start();
+    private Tls certificate(int node) {
+        String id = ClusterFixture.id(node);
+        return Tls.pem(shop.member(id).writeTo(directory.resolve(id + ".pem")));
     }
 
     private void restartAll(@Nullable UnaryOperator<Tls> configureTls) throws Exception {
-        for (int i = 0; i < NODES; i++) {
+        for (int node = 1; node <= NODES; node++) {
             routingLock.writeLock().lock();
-            targetNode = (i + 1) % NODES;
+            targetNode = node % NODES + 1;
             routingLock.writeLock().unlock();
-            nodes[i].close();
-            start(i, configureTls);
-            nodes[i].awaitReady(TIMEOUT);
+            cluster.stop(node);
+            Tls tls = configureTls == null ? null : configureTls.apply(certificate(node));
+            cluster.start(node, builder -> (tls == null ? builder : builder.tls(tls)).members(cluster.members()))
+                    .awaitReady(TIMEOUT);
         }
     }
 
@@ -96,7 +79,7 @@ class PlainToTlsTest {
         while (!stopped) {
             routingLock.readLock().lock();
             try {
-                RaftQueue<String> queue = nodes[targetNode].queue("orders", PayloadCodec.string());
+                RaftQueue<String> queue = cluster.queue(targetNode);
                 queue.send("order " + sent.get());
                 sent.incrementAndGet();
             } finally {
@@ -108,7 +91,7 @@ class PlainToTlsTest {
     private void awaitNoPlaintextConnections() {
         await().atMost(TIMEOUT).until(() -> {
             double plain = 0;
-            for (RaftNode node : nodes) {
+            for (RaftNode node : cluster.nodes()) {
                 plain += node.status().figures().get(NodeFigure.PLAIN_CONNECTIONS.key());
             }
             return plain == 0;
@@ -118,7 +101,7 @@ class PlainToTlsTest {
     @Test
     @Tag("slow")
     void twoRollingRestartsLeadToTlsAndTwoLeadBackWithoutAFailedSend() throws Exception {
-        nodes[0].awaitReady(TIMEOUT);
+        cluster.node(1).awaitReady(TIMEOUT);
         List<CompletableFuture<Void>> senders = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             senders.add(CompletableFuture.runAsync(this::send));
@@ -133,12 +116,12 @@ class PlainToTlsTest {
         senders.forEach(CompletableFuture::join); // fails if a send did
 
         await().atMost(TIMEOUT).untilAsserted(() -> assertThat(states()).hasSize(1));
-        assertThat(nodes[0].queue("orders", PayloadCodec.string()).size()).isEqualTo(sent.get());
+        assertThat(cluster.queue(1).size()).isEqualTo(sent.get());
     }
 
     private Set<String> states() {
         Set<String> states = new HashSet<>();
-        for (RaftNode node : nodes) {
+        for (RaftNode node : cluster.nodes()) {
             Map<String, String> stats = node.status().stats();
             states.add(
                     stats.get("last_log_index") + " " + stats.get("state_hash_index") + " " + stats.get("state_hash"));

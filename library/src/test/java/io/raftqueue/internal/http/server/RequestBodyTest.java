@@ -1,8 +1,5 @@
 package io.raftqueue.internal.http.server;
 
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.internal.node.InMemoryReplica;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +9,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.RawHttp;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.routes.RestApi;
+import io.raftqueue.internal.node.InMemoryReplica;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FaultProxy;
@@ -31,6 +30,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -165,10 +165,10 @@ class RequestBodyTest {
             assertStoredAs(1, client.read());
             until(() -> server.inFlightCount() == 0);
             CompletableFuture<Void> reads = replica.holdReads();
-                sendBlockedRequest(client);
-                client.write(request(SEND, "b") + chunked("c") + request(SEND, "d"));
-                until(() -> !readsAreResumed());
-                assertThat(connections).hasSize(2);
+            sendBlockedRequest(client);
+            client.write(request(SEND, "b") + chunked("c") + request(SEND, "d"));
+            until(() -> !readsAreResumed());
+            assertThat(connections).hasSize(2);
             reads.complete(null);
             assertThat(client.read().status()).isEqualTo(200);
             for (int id = 2; id <= 4; id++) {
@@ -186,9 +186,9 @@ class RequestBodyTest {
         node.queue("q", PayloadCodec.string()).sendAsync("a").join();
         try (var client = new RawHttp(server.address())) {
             CompletableFuture<Void> reads = replica.holdReads();
-                sendBlockedRequest(client, header);
-                client.socket.shutdownOutput();
-                until(() -> !readsAreResumed());
+            sendBlockedRequest(client, header);
+            client.socket.shutdownOutput();
+            until(() -> !readsAreResumed());
             reads.complete(null);
             assertThat(client.read().status()).isEqualTo(200);
             assertThat(client.read()).isNull();
@@ -213,11 +213,11 @@ class RequestBodyTest {
     @Test
     void resetSuspendsReads() throws IOException {
         CompletableFuture<Void> reads = replica.holdReads();
-            try (var client = new RawHttp(server.address())) {
-                sendBlockedRequest(client);
-                client.socket.setSoLinger(true, 0);
-            }
-            until(() -> !readsAreResumed());
+        try (var client = new RawHttp(server.address())) {
+            sendBlockedRequest(client);
+            client.socket.setSoLinger(true, 0);
+        }
+        until(() -> !readsAreResumed());
         reads.complete(null);
     }
 
@@ -305,18 +305,18 @@ class RequestBodyTest {
         byte[] await = new ClientRequest.Await(List.of(new ClientRequest.Watch("q", false)), 60_000)
                 .encode(ClientRequest.VERSION, null);
         String poll = request("POST /client", new String(await, StandardCharsets.ISO_8859_1));
-            try (var disconnecting = new RawHttp(server.address())) {
-                disconnecting.write(poll);
-                until(() -> server.inFlightCount() == 1);
-            }
-            until(() -> server.inFlightCount() == 0);
-            try (var client = new RawHttp(server.address())) {
-                client.write(poll);
-                until(() -> server.inFlightCount() == 1);
-                client.write(request(SEND, "b"));
-                node.queue("q", PayloadCodec.string()).send("a");
-                assertThat(client.read().status()).isEqualTo(200);
-                assertStoredAs(2, client.read());
-            }
+        try (var disconnecting = new RawHttp(server.address())) {
+            disconnecting.write(poll);
+            until(() -> server.inFlightCount() == 1);
+        }
+        until(() -> server.inFlightCount() == 0);
+        try (var client = new RawHttp(server.address())) {
+            client.write(poll);
+            until(() -> server.inFlightCount() == 1);
+            client.write(request(SEND, "b"));
+            node.queue("q", PayloadCodec.string()).send("a");
+            assertThat(client.read().status()).isEqualTo(200);
+            assertStoredAs(2, client.read());
+        }
     }
 }

@@ -1,7 +1,5 @@
 package io.raftqueue.internal.http.server;
 
-import org.junit.jupiter.api.AutoClose;
-import io.raftqueue.internal.node.SingleNodeFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.http.RawHttp;
@@ -13,12 +11,14 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.routes.RestApi;
+import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.text.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

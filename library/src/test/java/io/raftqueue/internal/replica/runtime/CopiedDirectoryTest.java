@@ -33,7 +33,7 @@ class CopiedDirectoryTest {
         try (ReplicasFixture cluster = new ReplicasFixture(directory, 3)) {
             int copied = cluster.follower();
             String id = cluster.replica(copied).id();
-            cluster.close(copied);
+            cluster.stop(copied);
             copy(directory.resolve(id), directory.resolve("copy"));
             cluster.start(copied);
             await().until(() -> cluster.replica(copied).status().ready());

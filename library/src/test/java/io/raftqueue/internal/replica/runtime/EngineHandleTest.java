@@ -101,7 +101,7 @@ class EngineHandleTest {
                     handle(cluster, i).addRoleListener(roles::add);
                 }
             }
-            cluster.close(leader);
+            cluster.stop(leader);
             await().until(() -> roles.contains(Role.Leader));
         }
     }

@@ -177,7 +177,7 @@ class FailoverScenariosTest {
                 sends.add(cluster.send(leader, "m" + i));
             }
             long term = cluster.replica(other).status().term();
-            cluster.close(leader);
+            cluster.stop(leader);
             assertThat(failures(sends)).isEmpty();
             long closed = System.nanoTime();
             cluster.send(other, "after").join();
@@ -209,7 +209,7 @@ class FailoverScenariosTest {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(1);
             cluster.send(1, "a").join();
-            cluster.close(1);
+            cluster.stop(1);
             replica.close(); // a second close is a no-op
             assertThatThrownBy(() -> replica.submit(
                                     new Command.Purge(ReplicasFixture.QUEUE),
@@ -244,7 +244,7 @@ class FailoverScenariosTest {
                 notified.complete(cause);
             }
         };
-        try (var cluster = new ReplicasFixture(directory, 3, listener)) {
+        try (var cluster = new ReplicasFixture(directory, 3, builder -> builder.listener(listener))) {
             int leader = cluster.awaitLeader();
             int other = cluster.follower();
             cluster.send(other, "before").join();

@@ -1,12 +1,10 @@
 package io.raftqueue.internal.replica.runtime;
 
-import static org.awaitility.Awaitility.await;
-
-import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
-import io.raftqueue.Role;
+import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -19,32 +17,22 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
-/** A static cluster of replicas in this JVM, without the node layer above them. Sockets, disks and threads are real. */
-public final class ReplicasFixture implements AutoCloseable {
+/** A started cluster whose replicas are called directly, below the node layer. */
+public final class ReplicasFixture extends ClusterFixture {
     public static final String QUEUE = "orders";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private final Path directory;
-    private final List<String> members = new ArrayList<>();
-    private final Map<Integer, RunningReplica> running = new TreeMap<>();
+    public ReplicasFixture(Path directory, int replicas) {
+        this(directory, replicas, builder -> {});
+    }
 
-    public ReplicasFixture(Path directory, int replicas, NodeListener... listeners) {
-        this.directory = directory;
-        List<String> addresses = freeAddresses(replicas);
-        for (int i = 1; i <= replicas; i++) {
-            members.add("node0" + i + "=" + addresses.get(i - 1));
-        }
-        for (int i = 1; i <= replicas; i++) {
-            start(i, listeners);
-        }
-        awaitLeader();
-        // A majority elects the leader, so the last replica may not know its cluster yet.
-        await().atMost(TIMEOUT)
-                .until(() -> running.values().stream()
-                        .allMatch(replica -> replica.status().members().size() == replicas));
+    public ReplicasFixture(Path directory, int replicas, Consumer<RaftNodeBuilder> options) {
+        super(directory, replicas);
+        with((node, builder) -> options.accept(builder.diskWatermarkBytes(0).jmx(false)));
+        startAll();
     }
 
     public static List<String> freeAddresses(int count) {
@@ -57,16 +45,6 @@ public final class ReplicasFixture implements AutoCloseable {
 
     public static long deadlineIn(Duration time) {
         return System.nanoTime() + time.toNanos();
-    }
-
-    RunningReplica start(int i, NodeListener... listeners) {
-        String member = members.get(i - 1);
-        String id = member.substring(0, member.indexOf('='));
-        String address = member.substring(member.indexOf('=') + 1);
-        RunningReplica replica =
-                start(id, directory.resolve(id), new Begin.Members(members), address, List.of(listeners));
-        running.put(i, replica);
-        return replica;
     }
 
     /** Starts a replica outside this cluster. The caller must close it. */
@@ -89,19 +67,11 @@ public final class ReplicasFixture implements AutoCloseable {
     }
 
     public RunningReplica replica(int i) {
-        RunningReplica found = running.get(i);
-        if (found == null) {
-            throw new IllegalStateException("node0" + i + " is not running");
-        }
-        return found;
+        return (RunningReplica) backend(i);
     }
 
     public static ReplicaFacade facade(Replica replica) {
         return ((RunningReplica) replica).core;
-    }
-
-    int port(int i) {
-        return Integer.parseInt(members.get(i - 1).substring(members.get(i - 1).lastIndexOf(':') + 1));
     }
 
     CompletableFuture<Result> send(int i, String text, Duration deadline) {
@@ -132,59 +102,5 @@ public final class ReplicasFixture implements AutoCloseable {
         replica(i).readBarrier(deadlineIn(TIMEOUT)).join();
         ReplicatedQueueStats stats = replica(i).queueStats(QUEUE);
         return stats == null ? 0 : stats.depth();
-    }
-
-    public void kill(int i) {
-        replica(i).crash();
-        running.remove(i);
-    }
-
-    void close(int i) {
-        replica(i).close();
-        running.remove(i);
-    }
-
-    /** Waits for a leader that a majority of the running replicas agrees on, and returns its number. */
-    public int awaitLeader() {
-        return await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(this::leader, i -> i > 0);
-    }
-
-    /** Waits until all replicas are in contact with each other. Only then can none of them be impersonated. */
-    void awaitContact() {
-        await().atMost(TIMEOUT)
-                .until(() -> running.values().stream()
-                        .flatMap(replica -> replica.status().members().stream())
-                        .allMatch(MemberStatus::reachable));
-    }
-
-    /** Returns the number of a running follower. */
-    public int follower() {
-        int leader = awaitLeader();
-        return running.keySet().stream().filter(i -> i != leader).findFirst().orElseThrow();
-    }
-
-    private int leader() {
-        for (Map.Entry<Integer, RunningReplica> e : running.entrySet()) {
-            RunningReplica r = e.getValue();
-            long followers = running.values().stream()
-                    .filter(o -> r.id().equals(o.status().leaderId()))
-                    .count();
-            if (r.status().role() == Role.LEADER && followers > running.size() / 2) {
-                return e.getKey();
-            }
-        }
-        return 0;
-    }
-
-    /** Closes the replicas gracefully, except the last of several, which would wait to transfer leadership. */
-    @Override
-    public void close() {
-        for (int i : List.copyOf(running.keySet())) {
-            if (running.size() == 1 && members.size() > 1) {
-                kill(i);
-            } else {
-                close(i);
-            }
-        }
     }
 }
