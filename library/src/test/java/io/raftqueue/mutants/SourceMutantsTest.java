@@ -147,6 +147,42 @@ class SourceMutantsTest {
                 "replica.JobSimulationTest#aLimitedQueueReachesItsRate",
                 change("queue/QueueData", "Math.min(next, rateLimit.nextDue())", "next")),
 
+        STOPPED_NODE_KEEPS_LEADERSHIP(
+                "node.ClusterScenariosTest#stoppedLeaderTransfersLeadership",
+                change(
+                        "replica/ReplicaFacade",
+                        "core.membership.reachability().transferLeadership(any -> true, core.now());",
+                        "return true;")),
+        DRAINED_LEADER_KEEPS_LEADERSHIP(
+                "replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
+                change(
+                        "replica/ReplicaFacade",
+                        "core.membership.reachability().transferLeadership(any -> true, core.now());",
+                        "return true;")),
+        SHUTDOWN_DOES_NOT_DRAIN_CALLS(
+                "replica.runtime.GracefulShutdownTest#closeDrainsCallsAndTransfersLeadership",
+                change(
+                        "replica/ReplicaFacade",
+                        "if (!core.session.idle()) {\n            return false;",
+                        "if (!core.session.idle()) {\n            return true;")),
+        SHUTDOWN_DOES_NOT_AWAIT_THE_TRANSFER(
+                "replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
+                change("replica/ReplicaFacade", "|| members.voters().size() < 2;", "|| members.voters().size() > 0;")),
+        SHUTDOWN_TIMEOUT_IS_ZERO(
+                "replica.runtime.GracefulShutdownTest#closeWaitsForTheTransfer",
+                change(
+                        "replica/runtime/RunningReplica",
+                        "GRACEFUL_SHUTDOWN_NANOS = TimeUnit.SECONDS.toNanos(3);",
+                        "GRACEFUL_SHUTDOWN_NANOS = 0;")),
+        OLDER_CONNECTION_REPLACES_THE_NEWER(
+                "tls.ReplacedConnectionTest#olderConnectionIsClosedThoughItsGreetingIsProcessedLast",
+                change("net/InboundConnection", "sequence > other.sequence", "sequence != other.sequence")),
+        RETRIED_PUT_BACK_FORGETS_ITS_FAILURE(
+                "node.PutBackTest#pollReportsWhyPutBackFails",
+                change(
+                        "node/fetch/Returns",
+                        "Command command = command(messages);",
+                        "Command command = command(messages); lastFailures.clear();")),
         LAGGING_FOLLOWER_IS_READY(
                 "replica.ReadinessTest#notReadyUntilCaughtUp",
                 change(

@@ -33,6 +33,9 @@ import org.junit.jupiter.api.Timeout;
 /** Peer connections under stress: thread exhaustion, a blocked reader, and many non-members. */
 @Timeout(180)
 class PeerConnectionsTest {
+    /** An address at which nothing listens. */
+    private static final String NOBODY = "localhost:" + FreePorts.one();
+
     private static final long MEMBER = 77;
 
     private final Map<HostPort, Long> processIds = new ConcurrentHashMap<>();
@@ -208,7 +211,7 @@ class PeerConnectionsTest {
         try (var sending = new LoggedLines(PeerConnections.class);
                 var accepting = new LoggedLines(PeerPort.class)) {
             for (int i = 0; i < 100; i++) {
-                connections.send("localhost:1", null, ByteParts.of("lost".getBytes()), false);
+                connections.send(NOBODY, null, ByteParts.of("lost".getBytes()), false);
             }
             failedThreadStarts.set(0);
             for (int i = 1; i <= 3; i++) {
@@ -216,7 +219,7 @@ class PeerConnectionsTest {
                 dial(i).close();
                 await().until(() -> failedThreadStarts.get() == refused);
             }
-            assertThat(sending.drain()).singleElement().asString().contains("nothing can be sent to localhost:1");
+            assertThat(sending.drain()).singleElement().asString().contains("nothing can be sent to " + NOBODY);
             assertThat(accepting.drain()).singleElement().asString().contains("cannot accept a connection");
         }
     }

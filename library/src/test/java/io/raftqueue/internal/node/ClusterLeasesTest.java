@@ -8,7 +8,6 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Settlement;
-import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Path;
@@ -16,17 +15,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests workers on a real cluster: a lease is valid, and expires, on all nodes. */
 @Timeout(180)
@@ -121,40 +124,68 @@ class ClusterLeasesTest {
         }
     }
 
-    @Test
+    /** One start of a handler. */
+    private record Handling(int node, int deliveryCount) {}
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, WorkerOptions.AUTO_PREFETCH})
     @Tag("slow")
-    void eachMessageIsAckedOnceDespiteANodeCrash() throws Exception {
-        int messages = 2_000;
-        WorkerOptions options = WorkerOptions.of(8).prefetch(0); // the automatic prefetch depends on timing
-        Map<String, Integer> handled = new ConcurrentHashMap<>();
+    void eachMessageIsAckedOnceDespiteANodeCrash(int prefetch) throws Exception {
+        WorkerOptions options = WorkerOptions.of(8).prefetch(prefetch);
+        Map<String, Set<Handling>> handled = new ConcurrentHashMap<>();
+        var hanging = new AtomicInteger();
+        var crashed = new CountDownLatch(1);
         try (var cluster = ClusterFixture.started(directory, 3)) {
-            cluster.queue(1).configure(settings -> settings.lease(Duration.ofSeconds(5)));
-            List<Worker> workers = new ArrayList<>();
-            for (int node = 1; node <= 3; node++) {
-                workers.add(cluster.queue(node)
-                        .subscribe(options, delivery -> handled.merge(delivery.payload(), 1, Integer::sum)));
-            }
+            cluster.queue(1).configure(settings -> settings.lease(Duration.ofSeconds(8)));
             int leader = cluster.awaitLeader();
             int survivor = leader % 3 + 1;
-            for (int from = 0; from < messages; from += 100) {
-                cluster.queue(survivor)
-                        .sendAll(IntStream.range(from, from + 100)
-                                .mapToObj(i -> "m" + i)
-                                .toList());
-                if (from == messages / 2) {
-                    cluster.kill(leader);
-                }
+            for (int node : List.of(1, 2, 3)) {
+                cluster.queue(node).subscribe(options, delivery -> {
+                    handled.computeIfAbsent(delivery.payload(), payload -> ConcurrentHashMap.newKeySet())
+                            .add(new Handling(node, delivery.deliveryCount()));
+                    if (node == leader && delivery.id() > 1_000) { // so that the crash always interrupts a handler
+                        hanging.incrementAndGet();
+                        crashed.await();
+                    }
+                });
             }
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> cluster.node(survivor).queueStats("orders").acked() == messages);
+            int sent = 0;
+            try {
+                while (hanging.get() == 0) {
+                    sent = send(cluster.queue(survivor), sent, 100);
+                }
+                cluster.kill(leader);
+            } finally {
+                crashed.countDown();
+            }
+            int messages = send(cluster.queue(survivor), sent, 1_000);
+
+            await().until(() -> cluster.node(survivor).queueStats("orders").acked() == messages);
             QueueStats stats = cluster.node(survivor).queueStats("orders");
             assertThat(stats.sent()).isEqualTo(messages);
             assertThat(stats.depth() + stats.leased() + stats.delayed() + stats.dead())
                     .isZero();
             assertThat(handled).hasSize(messages);
-            assertThat(handled.values().stream().mapToInt(count -> count - 1).sum())
-                    .as("duplicates: one message and one pending ack for each handler of the crashed node")
-                    .isLessThanOrEqualTo(2 * options.concurrency());
+            List<Set<Handling>> duplicates =
+                    handled.values().stream().filter(all -> all.size() > 1).toList();
+            assertThat(duplicates)
+                    .as("only what the crashed node had started is handled again, and only once")
+                    .isNotEmpty()
+                    .allSatisfy(all -> {
+                        assertThat(all).contains(new Handling(leader, 1));
+                        assertThat(all).extracting(Handling::deliveryCount).containsExactlyInAnyOrder(1, 2);
+                    });
+            if (prefetch == 0) {
+                assertThat(duplicates)
+                        .as("one message and one pending ack for each handler of the crashed node")
+                        .hasSizeLessThanOrEqualTo(2 * options.concurrency());
+            }
         }
+    }
+
+    /** Sends numbered messages, and returns the next number. */
+    private static int send(RaftQueue<String> queue, int from, int count) {
+        queue.sendAll(IntStream.range(from, from + count).mapToObj(i -> "m" + i).toList());
+        return from + count;
     }
 }

@@ -153,14 +153,14 @@ class ClusterScenariosTest {
     @Test
     void stoppedLeaderTransfersLeadership() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
-            int leader = cluster.awaitLeader();
-            int other = cluster.follower();
-            cluster.queue(other).send("before");
-            cluster.stop(leader);
-            long start = System.nanoTime();
-            cluster.queue(other).send("after");
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(9));
-            assertThat(cluster.queue(other).browse(10)).hasSize(2);
+            cluster.queue(1).send("before");
+            LeaderShutdown.assertGraceful(cluster, leader -> {
+                cluster.stop(leader);
+                return List.of();
+            });
+            RaftQueue<String> queue = cluster.queue(cluster.follower());
+            queue.send("after");
+            assertThat(queue.browse(10)).hasSize(2);
         }
     }
 

@@ -89,6 +89,9 @@ public class InMemoryReplica implements Replica {
     /** The number of put-back commands applied. */
     final AtomicInteger putBacks = new AtomicInteger();
 
+    /** The number of commands rejected because the disk is full. */
+    final AtomicInteger rejectedAsFull = new AtomicInteger();
+
     /** The number of read barriers requested. */
     public final AtomicInteger barriers = new AtomicInteger();
 
@@ -228,6 +231,7 @@ public class InMemoryReplica implements Replica {
                     late.accept(null);
                 }
             } else if (full && command.bodies() > 0) {
+                rejectedAsFull.incrementAndGet();
                 response.completeExceptionally(new StorageFullException("no room"));
             } else if (holding.test(command)) {
                 held.add(new Held(command, response, late));

@@ -14,6 +14,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.queue.Command;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,13 +165,15 @@ class PutBackTest {
         takeAndCancel();
         replica.full(true);
         replica.release();
-        await().until(() -> fixture.node.queues().get(0).inFlight() == 1);
-        await().untilAsserted(() -> assertThatThrownBy(
-                        () -> queue.withTimeout(Duration.ofMillis(300)).poll())
-                .isInstanceOf(StorageFullException.class) // once the first attempt to return it has failed
-                .hasMessageContaining("are being returned")
-                .hasMessageContaining("no room"));
+        await().until(() -> replica.rejectedAsFull.get() > 0);
+        replica.hold();
         replica.full(false);
+        await("the next attempt is in flight").until(() -> replica.heldCommands() == 1);
+        assertThatThrownBy(() -> queue.withTimeout(Duration.ofMillis(50)).poll())
+                .isInstanceOf(StorageFullException.class)
+                .hasMessageContaining("are being returned")
+                .hasMessageContaining("no room");
+        replica.release();
         await().until(() -> fixture.node.queues().get(0).inFlight() == 0);
         assertThat(queue.poll()).isEqualTo("patience");
     }
@@ -202,14 +205,41 @@ class PutBackTest {
         for (int i = 0; i < 200; i++) {
             queue.send(large);
         }
-        List<CompletableFuture<String>> handled = slowHandlers(200);
-        await().untilAsserted(() -> assertThatThrownBy(
-                        () -> queue.withTimeout(Duration.ofMillis(100)).poll())
-                .isInstanceOf(OverloadedException.class) // until then a take may still be in flight
-                .hasMessageContaining("wait for the handlers"));
-        assertThat(replica.bodiesRead.size()).isLessThan(200);
+        replica.hold();
+        List<CompletableFuture<String>> handled = IntStream.range(0, 200)
+                .mapToObj(i -> queue.pollAsync(LONG).thenApply(this::handle))
+                .toList();
+        replica.holdOnly(Command.Take.class); // applies the takes that were proposed before any handler started
+        assertThat(replica.queueStats("orders").taken()).isBetween(1L, 10L);
+        replica.release();
+        await().until(() -> replica.bodiesRead.size() >= 20);
+        assertThat(fixture.node.queueStats("orders").inFlight())
+                .as("messages whose handlers have not started")
+                .isLessThanOrEqualTo(10);
         handlersProceed.countDown();
         assertThat(handled).allSatisfy(future -> assertThat(future.join()).isEqualTo(large));
+    }
+
+    @Test
+    void pollReportsThatMemoryIsExhausted() {
+        queue.send("a");
+        RaftQueue<String> other = fixture.node.queue("other", PayloadCodec.string());
+        List<TakenMessages<String>> taken = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            other.send("x".repeat(1_000));
+            taken.add(other.pollAsync(1, LONG).join());
+        }
+        replica.holdOnly(Command.PutBack.class);
+        List<CompletableFuture<Void>> returns =
+                taken.stream().map(TakenMessages::putBack).toList();
+
+        assertThatThrownBy(() -> queue.withTimeout(Duration.ofMillis(50)).poll())
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("wait for the handlers");
+
+        replica.release();
+        returns.forEach(CompletableFuture::join);
+        assertThat(queue.poll()).isEqualTo("a");
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.node.ClusterFixture;
+import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,7 +84,7 @@ class MembershipScenariosTest {
             cluster.node(leader).remove(removed.id(), false, TIMEOUT).join();
             await().atMost(TIMEOUT).until(() -> removed.status().removed());
             cluster.kill(leader);
-            assertThatThrownBy(() -> removed.join("node09", "localhost:1", Duration.ofSeconds(1))
+            assertThatThrownBy(() -> removed.join("node09", "localhost:" + FreePorts.one(), Duration.ofSeconds(1))
                             .join())
                     .hasMessageContaining("removed from its cluster: try another node");
         }

@@ -16,6 +16,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.replica.call.OpenCalls;
+import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.AbstractSet;
@@ -50,7 +51,10 @@ class ClosingWhileFailingTest {
         return ReplicasFixture.start(
                 "node01",
                 directory,
-                new Begin.Members(List.of("node01=" + address, "node02=localhost:1", "node03=localhost:2")),
+                new Begin.Members(List.of(
+                        "node01=" + address,
+                        "node02=localhost:" + FreePorts.one(),
+                        "node03=localhost:" + FreePorts.one())),
                 address,
                 List.of(new NodeListener() {
                     @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -26,7 +27,9 @@ class DaemonThreadsTest {
         try (RaftNode node = RaftNode.builder()
                 .id("node01")
                 .members(
-                        "node01=" + ReplicasFixture.freeAddresses(1).get(0), "node02=localhost:1", "node03=localhost:2")
+                        "node01=" + ReplicasFixture.freeAddresses(1).get(0),
+                        "node02=localhost:" + FreePorts.one(),
+                        "node03=localhost:" + FreePorts.one())
                 .directory(directory)
                 .start()) {
             assertThatThrownBy(() -> node.awaitReady(Duration.ofMillis(500))).isInstanceOf(RaftQueueException.class);

@@ -23,6 +23,7 @@ import io.raftqueue.internal.net.PeerMessage.SnapshotChunk;
 import io.raftqueue.internal.net.PeerMessage.SnapshotProgress;
 import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.wire.ByteParts;
+import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -40,6 +41,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Fuzzes a cluster as a malicious peer that speaks the protocol and knows every discoverable name and ID. */
 @Timeout(180)
 class HostilePeerTest {
+    /** An address at which nothing listens. */
+    private static final String NOBODY = "localhost:" + FreePorts.one();
+
     private static final int MESSAGES = Integer.getInteger("hostile.messages", 20_000);
 
     @TempDir
@@ -71,8 +75,7 @@ class HostilePeerTest {
     private RaftMessage raftMessage() {
         byte[] payload = random.nextBoolean()
                 ? InternalEntryCodec.encode(new Configuration(
-                        cluster,
-                        List.of(new Member("ghost", randomIncarnation(), "localhost:1", "", random.nextBoolean()))))
+                        cluster, List.of(new Member("ghost", randomIncarnation(), NOBODY, "", random.nextBoolean()))))
                 : new byte[random.nextInt(20)];
         long prev = number();
         Entry entry = new Entry(prev + 1, number(), random.nextBoolean(), number(), payload);
@@ -98,14 +101,13 @@ class HostilePeerTest {
             case 1 -> new ForwardRejected(number(), number());
             case 2 -> new SnapshotChunk(number(), number(), number(), number(), random.nextBoolean(), new byte[9]);
             case 3 -> new SnapshotProgress(number(), number(), random.nextBoolean());
-            case 4 -> new Hello("localhost:1");
-            case 5 ->
-                new HelloResponse("ghost", "localhost:1", "", cluster, true, "node01", "localhost:1", "localhost:1");
+            case 4 -> new Hello(NOBODY);
+            case 5 -> new HelloResponse("ghost", NOBODY, "", cluster, true, "node01", NOBODY, NOBODY);
             case 6 -> new AdminResponse(number(), AdminResponse.Outcome.CONFLICT, "go away");
             case 7 -> new Presence(random.nextBoolean());
             case 8 ->
                 new InitialConfiguration(InternalEntryCodec.encode(
-                        new Configuration(cluster, List.of(new Member("ghost", from, "localhost:1", "", true)))));
+                        new Configuration(cluster, List.of(new Member("ghost", from, NOBODY, "", true)))));
             default -> new Consensus(new io.raftqueue.internal.consensus.Envelope(cluster, from, to, raftMessage()));
         };
     }
@@ -140,8 +142,8 @@ class HostilePeerTest {
                         UUID target = members.get(to - 1);
                         write(
                                 out,
-                                PeerCodec.encode(new Envelope(
-                                        cluster, from, "ghost", "localhost:1", target, message(from, target))));
+                                PeerCodec.encode(
+                                        new Envelope(cluster, from, "ghost", NOBODY, target, message(from, target))));
                     }
                 } catch (IOException rejected) {
                     // The node closed the connection after an invalid message.

@@ -33,6 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Peers that are not members cannot harm a node through its Raft port. */
 @Timeout(180)
 class PeerPortTest {
+    /** An address at which nothing listens. */
+    private static final String NOBODY = "localhost:" + FreePorts.one();
+
     @TempDir
     Path directory;
 
@@ -150,23 +153,18 @@ class PeerPortTest {
             UUID nonMember = new UUID(3, 1);
             String address = "y".repeat(65_000) + ":1";
             List<Envelope> hostile = List.of(
-                    new Envelope(clusterId, nonMember, maxLengthName, "localhost:1", self, new Presence(false)),
-                    new Envelope(null, self, maxLengthName, "localhost:1", null, new Hello("localhost:1")),
+                    new Envelope(clusterId, nonMember, maxLengthName, NOBODY, self, new Presence(false)),
+                    new Envelope(null, self, maxLengthName, NOBODY, null, new Hello(NOBODY)),
                     new Envelope(null, nonMember, "x", address, null, new Hello(address)),
                     new Envelope(
                             null,
                             nonMember,
                             "x",
-                            "localhost:1",
+                            NOBODY,
                             null,
                             new Admin(1, Admin.Kind.REMOVE, maxLengthName, "", false, 5_000)),
                     new Envelope(
-                            null,
-                            nonMember,
-                            "x",
-                            "localhost:1",
-                            null,
-                            new Admin(2, Admin.Kind.JOIN, "x", address, false, 1)));
+                            null, nonMember, "x", NOBODY, null, new Admin(2, Admin.Kind.JOIN, "x", address, false, 1)));
             for (Envelope envelope : hostile) {
                 try (Socket socket = dial(cluster, 1)) {
                     socket.getOutputStream().write(withGreeting(frame(PeerCodec.encode(envelope))));
