@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,6 +20,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,14 +31,18 @@ class HttpClusterTest {
     @TempDir
     Path directory;
 
-    private final List<RaftNode> nodes = new ArrayList<>();
+    private ClusterFixture cluster;
     private final List<HttpAdapter> https = new ArrayList<>();
-    private final List<String> raftAddresses = new ArrayList<>();
+
+    @BeforeEach
+    void choosePorts() {
+        cluster = new ClusterFixture(directory, 3);
+    }
 
     @AfterEach
     void stop() {
         https.forEach(HttpAdapter::close);
-        nodes.forEach(RaftNode::close);
+        cluster.close();
     }
 
     private void startCluster() throws IOException {
@@ -44,19 +50,15 @@ class HttpClusterTest {
         for (int i = 1; i < 3; i++) {
             start(false);
             // Join through the newest member, a follower: any node accepts joins.
-            assertThat(join(i - 1, "node0" + (i + 1), raftAddresses.get(i)).status())
+            assertThat(join(i - 1, "node0" + (i + 1), cluster.raftAddress(i + 1))
+                            .status())
                     .isEqualTo(201);
         }
     }
 
     private void start(boolean first) throws IOException {
-        String id = "node0" + (nodes.size() + 1);
-        String raft = "localhost:" + FreePorts.one();
-        RaftNodeBuilder builder =
-                RaftNode.builder().id(id).directory(directory.resolve(id)).raftAddress(raft);
-        RaftNode node = (first ? builder.bootstrap() : builder.awaitJoin()).start();
-        nodes.add(node);
-        raftAddresses.add(raft);
+        RaftNode node =
+                cluster.startAt(https.size() + 1, first ? RaftNodeBuilder::bootstrap : RaftNodeBuilder::awaitJoin);
         https.add(HttpAdapter.builder(node).address("localhost:0").start());
     }
 
@@ -102,7 +104,7 @@ class HttpClusterTest {
         for (int i = 0; i < rounds; i++) {
             String content = "m" + i;
             HttpAdapter closing =
-                    HttpAdapter.builder(nodes.get(1)).address("localhost:0").start();
+                    HttpAdapter.builder(cluster.node(2)).address("localhost:0").start();
             String path = random.nextBoolean() ? "GET /recieve?wait=20s" : "POST /queues/default/receive?wait=20s";
             CompletableFuture<Integer> sent = CompletableFuture.completedFuture(0);
             try (var waiter = new RawHttp(closing.address())) {
@@ -164,7 +166,7 @@ class HttpClusterTest {
         startCluster();
         List<List<String>> members = membership();
 
-        assertThat(join(2, "node02", raftAddresses.get(1)).status()).isEqualTo(201);
+        assertThat(join(2, "node02", cluster.raftAddress(2)).status()).isEqualTo(201);
         assertThat(join(1, "node02", "localhost:" + FreePorts.one()).status()).isEqualTo(409);
         var unreachable = RawHttp.once(
                 https.get(0).address(),
@@ -202,13 +204,13 @@ class HttpClusterTest {
     void failoverDelaysRequestsAndMinorityFailsThem() throws IOException {
         startCluster();
         https.get(0).close();
-        nodes.get(0).close();
+        cluster.stop(1);
 
         assertThat(send(1, "after the leader").status()).isEqualTo(201);
         assertThat(get(2, "/recieve").text()).contains("after the leader");
 
         https.get(1).close();
-        nodes.get(1).close();
+        cluster.stop(2);
         long start = System.nanoTime();
         var rejected = RawHttp.once(
                 https.get(2).address(), "POST /send?timeout=1s HTTP/1.1", List.of(), bytes("{\"content\":\"lost?\"}"));

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node's timeouts spare a body that takes longer than they do, but keeps moving. */
 @Tag("slow")
 class SlowLinkTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    /** Outlasts a pause of the process. The message needs 12 s in each direction. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(8);
+
     private static final int BYTES = 12 << 20;
 
     @Test
@@ -33,11 +35,11 @@ class SlowLinkTest {
                         .tuned(l -> new Limits(
                                 l.bodyBytes(), l.bodyMemory(), l.requests(), l.connections(), TIMEOUT, TIMEOUT))
                         .start();
-                var link = new FaultProxy(http.address()).bandwidth(2 << 20);
+                var link = new FaultProxy(http.address()).bandwidth(1 << 20);
                 RaftQueueClient client = RaftQueueClient.builder()
                         .to(link.address())
                         .maxMessageBytes(BYTES)
-                        .timeout(Duration.ofSeconds(30))
+                        .timeout(Duration.ofMinutes(2))
                         .open()) {
             RaftQueue<byte[]> queue = client.queue("large", PayloadCodec.bytes());
             queue.send(new byte[BYTES]);

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,7 @@ final class OutboundConnection implements AutoCloseable {
 
     private final PeerChannel peer;
     private final FrameQueue queue;
+    private final LongSupplier clock;
     private final Selector selector;
     private final SelectionKey key;
     private final byte[] readBuffer = new byte[64];
@@ -38,13 +40,15 @@ final class OutboundConnection implements AutoCloseable {
     private final FrameWriter writer;
 
     @GuardedBy("lock")
-    private final KeepAliveMonitor keepAlives = new KeepAliveMonitor(System.nanoTime());
+    private final KeepAliveMonitor keepAlives;
 
     @GuardedBy("lock")
     private @Nullable IOException failure;
 
     /** @param buffer belongs to this connection until it is closed */
-    OutboundConnection(PeerChannel peer, FrameQueue queue, ByteBuffer buffer) throws IOException {
+    OutboundConnection(PeerChannel peer, FrameQueue queue, ByteBuffer buffer, LongSupplier clock) throws IOException {
+        this.clock = clock;
+        this.keepAlives = new KeepAliveMonitor(clock.getAsLong());
         this.peer = peer;
         this.queue = queue;
         this.formatLevel = peer.formatLevel();
@@ -78,7 +82,7 @@ final class OutboundConnection implements AutoCloseable {
     private boolean write() {
         if (failure == null) {
             try {
-                keepAlives.expect(System.nanoTime());
+                keepAlives.expect(clock.getAsLong());
                 writer.write();
             } catch (IOException e) {
                 failure = e;
@@ -129,7 +133,7 @@ final class OutboundConnection implements AutoCloseable {
                 lock.lock();
                 try {
                     writer.finish();
-                    keepAlives.expect(System.nanoTime());
+                    keepAlives.expect(clock.getAsLong());
                     if (!writer.hasMore()) {
                         peer.channel().shutdownOutput();
                     }
@@ -159,9 +163,9 @@ final class OutboundConnection implements AutoCloseable {
         lock.lock();
         try {
             if (received) {
-                keepAlives.onReceived(System.nanoTime());
+                keepAlives.onReceived(clock.getAsLong());
             }
-            timedOut = keepAlives.isOverdue(System.nanoTime());
+            timedOut = keepAlives.isOverdue(clock.getAsLong());
             return timedOut ? "the peer has stopped reading" : null;
         } finally {
             lock.unlock();

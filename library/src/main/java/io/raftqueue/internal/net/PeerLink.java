@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ public final class PeerLink {
     private final HostPort address;
     private final @Nullable NodeTls tls;
     private final Dialer dialer;
+    private final LongSupplier keepAliveClock;
     private final Consumer<PeerLink> whenIdle;
     private final FrameQueue queue = new FrameQueue(MAX_QUEUED);
     private final Thread thread;
@@ -72,6 +74,19 @@ public final class PeerLink {
             @Nullable NodeTls tls,
             boolean data,
             Consumer<PeerLink> whenIdle) {
+        this(address, processId, sockets, tls, data, whenIdle, System::nanoTime);
+    }
+
+    /** @param keepAliveClock the clock, in nanoseconds, by which keepalives become overdue */
+    PeerLink(
+            HostPort address,
+            long processId,
+            SocketFactory sockets,
+            @Nullable NodeTls tls,
+            boolean data,
+            Consumer<PeerLink> whenIdle,
+            LongSupplier keepAliveClock) {
+        this.keepAliveClock = keepAliveClock;
         this.tls = tls;
         this.address = address;
         this.dialer = new Dialer(address, processId, sockets, tls, data);
@@ -143,7 +158,7 @@ public final class PeerLink {
     /** Uses a connection until it closes. Returns the TLS connection that replaces it, if any. */
     private @Nullable PeerChannel serve(PeerChannel open, ByteBuffer buffer) throws IOException {
         channel = open;
-        var serving = new OutboundConnection(open, queue, buffer);
+        var serving = new OutboundConnection(open, queue, buffer, keepAliveClock);
         try (serving) {
             connection = serving;
             serving.frameAdded(); // only a write shows whether the problem is resolved

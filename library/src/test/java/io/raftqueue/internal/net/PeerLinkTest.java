@@ -19,6 +19,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +31,10 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 class PeerLinkTest {
     private final List<InetSocketAddress> dialled = new CopyOnWriteArrayList<>();
+
+    /** Stands still unless a test advances it, so that a pause of the test does not look like a frozen member. */
+    private final AtomicLong clock = new AtomicLong();
+
     private ServerSocket member;
     private PeerLink link;
 
@@ -37,7 +42,13 @@ class PeerLinkTest {
     void open() throws IOException {
         member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
         link = new PeerLink(
-                new HostPort("localhost", member.getLocalPort()), 1, this::connect, null, false, closed -> {});
+                new HostPort("localhost", member.getLocalPort()),
+                1,
+                this::connect,
+                null,
+                false,
+                closed -> {},
+                clock::get);
         link.start(Thread::start);
     }
 
@@ -97,9 +108,10 @@ class PeerLinkTest {
 
     /** The OS accepts connections for a suspended process. */
     @Test
-    @Tag("slow")
     void frozenMemberIsReportedAsSuspended() throws IOException {
         try (Socket frozen = frozen()) {
+            await().until(link::connected);
+            clock.addAndGet(Duration.ofSeconds(4).toNanos());
             await().until(() -> link.connectionProblem() != null);
             assertThat(link.connectionProblem()).contains("suspended").doesNotContain("closes", "certificate");
             assertThat(frozen.isClosed()).isFalse();
@@ -144,21 +156,16 @@ class PeerLinkTest {
     /** As after a long partition: TCP holds the bytes, and would retransmit only in a minute. */
     @Test
     void unreadConnectionIsReopened() throws Exception {
-        CountDownLatch again = new CountDownLatch(1);
         try (Socket stale = frozen()) {
-            Thread sends = new Thread(() -> {
-                while (again.getCount() > 0) {
-                    link.send(new byte[10]);
-                    LockSupport.parkNanos(100_000_000);
-                }
+            await().until(link::connected);
+            clock.addAndGet(Duration.ofSeconds(4).toNanos());
+            await().until(() -> {
+                link.send(new byte[10]);
+                return dialled.size() == 2;
             });
-            sends.start();
             try (Socket fresh = member.accept()) {
                 assertThat(FramesTest.read(readGreeting(fresh))).hasSize(10);
                 assertThat(stale.isClosed()).isFalse();
-            } finally {
-                again.countDown();
-                sends.join();
             }
         }
     }
@@ -180,7 +187,12 @@ class PeerLinkTest {
             while (System.nanoTime() - until < 0) {
                 FramesTest.read(in);
             }
-            member.setSoTimeout(60_000);
+            await().pollInterval(Duration.ofMillis(10)).until(() -> {
+                if (link.connected() && dialled.size() == 1) {
+                    clock.addAndGet(Duration.ofMillis(100).toNanos());
+                }
+                return dialled.size() == 2;
+            });
             try (Socket fresh = member.accept()) {
                 assertThat(FramesTest.read(readGreeting(fresh))).hasSize(1 << 20);
                 assertThat(stale.isClosed()).isFalse();
@@ -206,7 +218,8 @@ class PeerLinkTest {
                 },
                 null,
                 false,
-                closed -> {});
+                closed -> {},
+                clock::get);
         starved.start(Thread::start);
         try {
             starved.send("lost".getBytes());
@@ -242,15 +255,16 @@ class PeerLinkTest {
     @Test
     @Tag("slow")
     void healthyConnectionStaysOpen() throws Exception {
-        long until = System.nanoTime() + Duration.ofSeconds(5).toNanos();
         link.send(new byte[10]);
         try (Socket socket = member.accept()) {
             DataInputStream in = new DataInputStream(new KeepAlive(socket.getInputStream(), socket.getOutputStream()));
             Frames.readGreeting(in);
             Random random = new Random(3);
-            while (System.nanoTime() - until < 0) {
+            while (clock.get() < Duration.ofSeconds(5).toNanos()) {
                 assertThat(FramesTest.read(in)).hasSize(10);
-                LockSupport.parkNanos(random.nextInt(1_000) * 1_000_000L);
+                long pause = random.nextInt(1_000) * 1_000_000L;
+                LockSupport.parkNanos(pause); // the member sends its keepalives by the real clock
+                clock.addAndGet(pause);
                 link.send(new byte[10]);
             }
             assertThat(dialled).hasSize(1);

@@ -216,16 +216,16 @@ class ClusterScenariosTest {
             ClusterFixture.awaitVoters(cluster.node(1), 3);
             cluster.node(3).awaitReady(Duration.ofSeconds(60));
             assertThatThrownBy(() -> cluster.node(3)
-                            .join("node04", cluster.raftAddress(4), Duration.ofSeconds(2))
+                            .join("node04", cluster.raftAddress(4), Duration.ofSeconds(10))
                             .join())
                     .hasCauseInstanceOf(MembershipException.class);
             cluster.startAt(4, builder -> builder.awaitJoin());
             cluster.node(2)
-                    .join("node04", cluster.raftAddress(4), Duration.ofSeconds(20))
+                    .join("node04", cluster.raftAddress(4), Duration.ofMinutes(1))
                     .join();
             int leader = cluster.awaitLeader();
             cluster.node(cluster.follower())
-                    .remove(ClusterFixture.id(leader), false, Duration.ofSeconds(20))
+                    .remove(ClusterFixture.id(leader), false, Duration.ofMinutes(1))
                     .join();
             cluster.stop(leader);
             int next = cluster.awaitLeader();
