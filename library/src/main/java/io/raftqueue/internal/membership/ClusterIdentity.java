@@ -9,6 +9,7 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -57,11 +58,6 @@ public final class ClusterIdentity {
         this.consensus = consensus;
         this.log = log;
         this.replica = replica;
-    }
-
-    /** Returns the first four hex digits of a cluster id, for display. */
-    public static String shortId(@Nullable UUID clusterId) {
-        return clusterId == null ? "none" : clusterId.toString().substring(0, 4);
     }
 
     /** The cluster id, or null if this node does not belong to a cluster yet. */
@@ -170,7 +166,7 @@ public final class ClusterIdentity {
             LOG.info(
                     "{} is the only member of the new cluster {}: others join it with empty directories",
                     self.name(),
-                    shortId(next));
+                    ClusterId.shortId(next));
         }
     }
 

@@ -9,6 +9,7 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.net.PeerMessage.InitialConfiguration;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -220,7 +221,7 @@ final class Discovery {
         requestJoin(response.raftAddress());
         if (response.leaderId().isEmpty() && now - since >= TIMEOUT_NANOS) {
             cluster.setJoinProblem(
-                    "cluster " + ClusterIdentity.shortId(response.clusterId())
+                    "cluster " + ClusterId.shortId(response.clusterId())
                             + ", to which this node belongs, has no leader: start its members, each with "
                             + "its own directory; if a majority of the directories is lost, stop all nodes and run "
                             + "\"queue recover\" on a surviving one; to start a new cluster, stop them all",
@@ -257,8 +258,8 @@ final class Discovery {
                             + " (if a majority of the directories is lost, see \"queue recover\")";
         }
         if (!peerClusterId.equals(cluster.id())) {
-            return " is in cluster " + ClusterIdentity.shortId(peerClusterId) + ", not in "
-                    + ClusterIdentity.shortId(cluster.id())
+            return " is in cluster " + ClusterId.shortId(peerClusterId) + ", not in "
+                    + ClusterId.shortId(cluster.id())
                     + ", whose data this node has: " + remedy
                     + "; only if the other cluster replaced it, start this node with an empty one";
         }
@@ -314,7 +315,7 @@ final class Discovery {
                 "-members has " + expected + " at " + response.raftAddress() + ", but " + response.id() + " is there";
         return response.clusterId() == null
                 ? mismatch + ": correct -members, or the id of that node"
-                : mismatch + ", in cluster " + ClusterIdentity.shortId(response.clusterId())
+                : mismatch + ", in cluster " + ClusterId.shortId(response.clusterId())
                         + ", which does not know this node: correct -members, or join that cluster with -paddr="
                         + (response.httpAddress().isEmpty() ? response.raftAddress() : response.httpAddress());
     }

@@ -10,6 +10,7 @@ import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse.Outcome;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -222,8 +223,8 @@ final class MembershipChanges {
         UUID cluster = current().clusterId();
         if (helloResponse.clusterId() != null && !helloResponse.clusterId().equals(cluster)) {
             return conflict(request.id() + " at " + request.raftAddress() + " belongs to cluster "
-                    + ClusterIdentity.shortId(helloResponse.clusterId()) + ", not to this one ("
-                    + ClusterIdentity.shortId(cluster) + "): its data directory holds that cluster's data");
+                    + ClusterId.shortId(helloResponse.clusterId()) + ", not to this one ("
+                    + ClusterId.shortId(cluster) + "): its data directory holds that cluster's data");
         }
         Member known = current().member(incarnation);
         Member wanted = new Member(

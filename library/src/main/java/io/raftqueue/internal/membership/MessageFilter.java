@@ -7,6 +7,7 @@ import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
 import io.raftqueue.internal.net.PeerMessage.Hello;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
@@ -106,7 +107,7 @@ final class MessageFilter {
      */
     @Nullable
     MembershipException resolveClaim(Envelope e, HelloResponse response) {
-        String otherCluster = ClusterIdentity.shortId(response.clusterId());
+        String otherCluster = ClusterId.shortId(response.clusterId());
         if (cluster.mayBeInWrongCluster()) {
             if (!cluster.everythingApplied()) {
                 return null; // that member sends again within a second
@@ -132,7 +133,7 @@ final class MessageFilter {
                     e.senderId(),
                     e.senderAddress(),
                     otherCluster,
-                    ClusterIdentity.shortId(cluster.id()));
+                    ClusterId.shortId(cluster.id()));
         }
         return null;
     }
@@ -149,7 +150,7 @@ final class MessageFilter {
             return null;
         }
         return e.senderId() + " at " + e.senderAddress() + " was recovered, and continued without " + self.name()
-                + " as cluster " + ClusterIdentity.shortId(next) + ": move " + self.directory()
+                + " as cluster " + ClusterId.shortId(next) + ": move " + self.directory()
                 + " away, and start this node with an empty one; messages that only the old one has can be exported";
     }
 
@@ -169,7 +170,7 @@ final class MessageFilter {
             return null;
         }
         return self.name() + " was recovered, but " + e.senderId() + " at " + e.senderAddress() + " serves in cluster "
-                + ClusterIdentity.shortId(otherCluster) + ", and only one can continue: move " + self.directory()
+                + ClusterId.shortId(otherCluster) + ", and only one can continue: move " + self.directory()
                 + " away, and start this node with an empty one, or stop the other one first; messages that only one has can be"
                 + " exported";
     }
@@ -179,8 +180,8 @@ final class MessageFilter {
             warnedCluster = senderCluster;
             foreignClusterWarnings.add(
                     e.senderId() + " at " + e.senderAddress() + " belongs to cluster "
-                            + ClusterIdentity.shortId(senderCluster) + ", this node to "
-                            + ClusterIdentity.shortId(localCluster)
+                            + ClusterId.shortId(senderCluster) + ", this node to "
+                            + ClusterId.shortId(localCluster)
                             + ": its messages are ignored",
                     now);
         }

@@ -7,6 +7,7 @@ import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.net.PeerMessage.AdminResponse;
 import io.raftqueue.internal.net.PeerMessage.Envelope;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +39,7 @@ public final class Rejections {
             respond(
                     e,
                     AdminResponse.Outcome.UNKNOWN_MEMBER,
-                    e.senderId() + " was removed from cluster " + ClusterIdentity.shortId(configuration.clusterId())
+                    e.senderId() + " was removed from cluster " + ClusterId.shortId(configuration.clusterId())
                             + ", or was replaced: join it again, through another node, if it should be a " + "member");
         }
     }

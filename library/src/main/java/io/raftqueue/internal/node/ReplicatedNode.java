@@ -48,13 +48,17 @@ import io.raftqueue.internal.queue.SendingCommand.TargetedSend;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.remote.client.RemoteReplica;
 import io.raftqueue.internal.remote.server.ClientService;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.spi.RequestViews;
+import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.tls.NodeTls;
@@ -83,7 +87,7 @@ import org.jspecify.annotations.Nullable;
  * Implements {@link RaftNode} on a {@link QueueBackend}. Owns the queue handles, waiting callers, listeners and
  * callback threads.
  */
-public final class ReplicatedNode implements RaftNode, NodeInternals {
+public final class ReplicatedNode implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -130,7 +134,8 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
             throw e;
         }
         this.member = backend instanceof ClusterMember local ? local : null;
-        this.receipts = new Receipts(backend::secret, backend::clusterUid);
+        this.receipts = new Receipts(
+                backend::secret, uid -> backend instanceof ClientBackend client ? client.clusterUid(uid) : uid);
 
         this.fetchedHeap = HeapBudget.ofThisProcess().share();
         this.consumers = new LocalConsumers(
@@ -360,7 +365,7 @@ public final class ReplicatedNode implements RaftNode, NodeInternals {
                 stats.refused(),
                 SettingValues.toPublic(stats.settings()),
                 stats.deliveries().failed(),
-                backend.refusesLeases(stats));
+                member != null && member.refusesLeases(stats));
     }
 
     @Override

@@ -50,6 +50,8 @@ public enum Setting {
     /** 1 for an SQS FIFO queue, whose {@link #DELAY} also applies to groups. Fixed when the queue is created. */
     FIFO(16, 7, 0, 1, 0);
 
+    private static final int LOW_DELIVERY_LIMIT = 3;
+
     private final int number;
     private final int level;
     private final long min;
@@ -85,6 +87,14 @@ public enum Setting {
     /** Returns the default value. */
     public long initial() {
         return initial;
+    }
+
+    /**
+     * Whether a {@link #MAX_DELIVERIES} is so low that a few leases which reach no handler, as in a crash, would
+     * dead-letter a message. Messages are then not leased ahead of demand.
+     */
+    public static boolean isLowDeliveryLimit(long maxDeliveries) {
+        return maxDeliveries != 0 && maxDeliveries <= LOW_DELIVERY_LIMIT;
     }
 
     static @Nullable Setting of(long number) {

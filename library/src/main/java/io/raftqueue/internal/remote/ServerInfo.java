@@ -1,5 +1,6 @@
 package io.raftqueue.internal.remote;
 
+import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -21,11 +22,7 @@ public record ServerInfo(@Nullable UUID cluster, String leaderId, String leaderA
 
     /** Returns the cluster id as {@link io.raftqueue.NodeStatus#clusterId} shows it, or null. */
     public @Nullable String shortClusterId() {
-        return cluster == null ? null : shortId(cluster);
-    }
-
-    public static String shortId(UUID cluster) {
-        return cluster.toString().substring(0, 4);
+        return cluster == null ? null : ClusterId.shortId(cluster);
     }
 
     void write(WireWriter out, int version) {

@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,6 +19,16 @@ public interface ClusterMember {
 
     /** Returns the id of this node's cluster, or null if it has none yet. Cheap, and never blocks. */
     default @Nullable UUID clusterId() {
+        return null;
+    }
+
+    /** Whether dead letters make this member refuse leases from the queue. Never blocks. */
+    default boolean refusesLeases(ReplicatedQueueStats queue) {
+        return false;
+    }
+
+    /** Returns the record of the messages that remote clients took, or null if this member keeps none. */
+    default @Nullable TakeLedger takeLedger() {
         return null;
     }
 

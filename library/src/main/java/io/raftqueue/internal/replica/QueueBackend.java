@@ -2,7 +2,6 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.DeliveryCommand.Lease;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
@@ -15,14 +14,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue calls that the API is built on, served by a local {@code Replica} or by remote servers.
+ * The queue calls that the API is built on, served by a local {@code Replica} or by remote servers. What only one of
+ * them has is in {@link ClusterMember} and {@link ClientBackend}.
  * Futures fail with {@link io.raftqueue.RaftQueueException}s
  * only. Callbacks run on the backend's threads: do not block in them. Deadlines are values of
  * {@link System#nanoTime()}.
@@ -62,11 +59,9 @@ public interface QueueBackend extends AutoCloseable {
     /**
      * Returns whether a command that another thread submits now could overtake one that the current thread has
      * submitted. If so, a command that must follow the current thread's, such as a handler's acknowledgement, has to
-     * be submitted on this thread. Always false for a member, which applies all commands in submission order.
+     * be submitted on this thread.
      */
-    default boolean hasPendingCallsOnThisThread() {
-        return false;
-    }
+    boolean hasPendingCallsOnThisThread();
 
     /**
      * The highest level of commands that every member can read, 1 while that of one is unknown. Callers use it only
@@ -94,11 +89,6 @@ public interface QueueBackend extends AutoCloseable {
     /** Returns the stats of one queue as applied here, or null if there is no such queue. Never blocks. */
     @Nullable
     ReplicatedQueueStats queueStats(String queue);
-
-    /** Whether dead letters make this member refuse leases from the queue. False for a client. Never blocks. */
-    default boolean refusesLeases(ReplicatedQueueStats queue) {
-        return false;
-    }
 
     /** Returns the stats of all queues as applied here. Never blocks. */
     List<ReplicatedQueueStats> allQueueStats();
@@ -135,11 +125,6 @@ public interface QueueBackend extends AutoCloseable {
     @Nullable
     MessageBody cachedBody(long bodyQueue, long body);
 
-    /** Returns the record of the messages that remote clients took, or null if this backend keeps none. */
-    default @Nullable TakeLedger takeLedger() {
-        return null;
-    }
-
     /** Allows the log to delete the bodies of these messages: the caller has read them or does not want them. */
     default void releaseBodies(Result.Taken taken) {}
 
@@ -149,53 +134,12 @@ public interface QueueBackend extends AutoCloseable {
     void onArrival(Consumer<String> listener);
 
     /**
-     * Registers interest in an empty queue, so that the backend reports new messages through {@link #onArrival}. A
-     * member always reports them. Never blocks.
-     *
-     * @param leases whether the waiting callers want to lease the messages
-     */
-    default void watchQueue(String queue, boolean leases) {}
-
-    /**
-     * Applies a lease as soon as its queue has messages, which saves a client the round trip between the signal of
-     * {@link #watchQueue} and the lease. The result has no messages if none arrived in time. Cancelling the future ends
-     * the wait. Never blocks.
-     *
-     * @param maxWaitNanos the longest that the caller can wait; the backend may wait less
-     * @param onLeased called before the result, with a time that is not later than the start of the lease
-     * @param late see {@link #submit(Command, long, Consumer)}
-     * @return null if this backend does not lease that way, or not now; call {@link #watchQueue} instead
-     */
-    default @Nullable CompletableFuture<Result> leaseOnArrival(
-            Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
-        return null;
-    }
-
-    /** Whether {@link #leaseOnArrival} can ever succeed. */
-    default boolean leasesOnArrival() {
-        return false;
-    }
-
-    /**
-     * Converts the queue uid of a take or lease to the one that its cluster uses, for receipts. They differ on a client:
-     * see {@code ClusterEpochs}.
-     */
-    default long clusterUid(long queueUid) {
-        return queueUid;
-    }
-
-    /**
      * Starts a graceful shutdown, and returns the deadline for all of it: for fetches in flight, for the return of their
      * messages, and for {@link #close}. Calls are accepted until then.
      */
     default long beginShutdown() {
         return System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
     }
-
-    /**
-     * Registers a listener for rejected fetches from a queue, which only a client can get. Never called for a member.
-     */
-    default void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener) {}
 
     /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */
     List<String> notReady();

@@ -1,5 +1,6 @@
 /**
- * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals}, and
+ * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals} for its
+ * components, {@code RequestViews}, {@code BulkOperations} and {@code WorkerControl} for its queues, and
  * {@code RefusedRequest} for the errors of numbered requests.
  */
 @NullMarked

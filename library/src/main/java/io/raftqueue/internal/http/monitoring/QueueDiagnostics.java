@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import java.time.Duration;
@@ -288,7 +289,7 @@ public final class QueueDiagnostics {
     private List<Sampled> sample(QueueStats queue, Set<MessageState> states, long fromId, int limit) {
         var found = new ArrayList<Sampled>();
         long[] bytes = {0};
-        NodeInternals.of(node).scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
+        BulkOperations.of(node).scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
             found.add(Sampled.of(message));
             bytes[0] += message.message().payload().payload().length;
             return found.size() < limit && bytes[0] < SAMPLE_BYTES;

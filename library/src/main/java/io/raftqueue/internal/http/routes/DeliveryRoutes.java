@@ -25,7 +25,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.GiveBack;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.text.TimeLimits;
 import java.io.IOException;
@@ -82,7 +82,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                         timeout,
                         (queue, max, time) -> {
                             RaftQueue<EncodedMessage> named =
-                                    NodeInternals.of(node).withConsumer(queue, consumer);
+                                    RequestViews.of(node).withConsumer(queue, consumer);
                             return lease.isZero() ? named.leaseAsync(max, time) : named.leaseAsync(max, time, lease);
                         },
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),

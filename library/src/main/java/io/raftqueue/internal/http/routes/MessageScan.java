@@ -9,7 +9,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.BulkOperations;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -101,7 +101,7 @@ final class MessageScan {
             start();
         }
         long sliceEnd = System.nanoTime() + SLICE_NANOS;
-        boolean exhausted = NodeInternals.of(node).scan(queue, states, from, message -> {
+        boolean exhausted = BulkOperations.of(node).scan(queue, states, from, message -> {
             long id = message.message().id();
             from = id + 1;
             if (id < end) {
@@ -123,7 +123,7 @@ final class MessageScan {
         if (stats == null) {
             throw QueueRoutes.noSuchQueue(queue.name());
         }
-        end = Math.min(end, NodeInternals.of(node).nextMessageId(queue.name()));
+        end = Math.min(end, BulkOperations.of(node).nextMessageId(queue.name()));
         for (MessageState state : states) {
             total += switch (state) {
                 case READY -> stats.depth();

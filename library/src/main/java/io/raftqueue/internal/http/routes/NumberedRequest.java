@@ -4,7 +4,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.server.Call;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.RequestViews;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -40,7 +40,7 @@ final class NumberedRequest {
             throw Problem.MALFORMED.reject(
                     "header " + REQUEST + " must be the sequence number of the request in its session, starting at 1");
         }
-        RaftQueue<T> numbered = NodeInternals.of(node).numbered(queue, sessionId(session), Long.parseLong(request));
+        RaftQueue<T> numbered = RequestViews.of(node).numbered(queue, sessionId(session), Long.parseLong(request));
         if (numbered == null) {
             throw Problem.MALFORMED.reject("this node does not support numbered requests: leave " + SESSION + " out");
         }

@@ -18,7 +18,7 @@ import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.BulkOperations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -38,7 +38,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     private static final int MAX_CHANGES = 5_000;
 
     void addTo(RestRoutes routes) {
-        NodeInternals internals = NodeInternals.of(node);
+        BulkOperations bulk = BulkOperations.of(node);
         routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(BROWSE), this::get);
         routes.read("/queues/{}/messages:find", Permission.onQueueInPath(BROWSE), this::find);
         routes.read("/queues/{}/messages:search", Permission.onQueueInPath(BROWSE), this::search);
@@ -47,12 +47,12 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 "POST",
                 "/queues/{}/dead-letters:requeue",
                 Permission.onQueueInPath(ADMIN),
-                call -> change(call, "requeued", internals::requeueDeadLetters));
+                call -> change(call, "requeued", bulk::requeueDeadLetters));
         routes.on(
                 "POST",
                 "/queues/{}/dead-letters:delete",
                 Permission.onQueueInPath(ADMIN),
-                call -> change(call, "deleted", internals::deleteDeadLetters));
+                call -> change(call, "deleted", bulk::deleteDeadLetters));
     }
 
     private CompletableFuture<Response> get(Call call) {

@@ -18,6 +18,7 @@ import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
+import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -58,7 +59,7 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         SendOptions options = SendJson.options(call);
         String contentType = QueueRoutes.contentType(call);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
-        RaftQueue<EncodedMessage> queue = NodeInternals.of(node).withInlineCallbacks(queues.queue(call, timeout));
+        RaftQueue<EncodedMessage> queue = RequestViews.of(node).withInlineCallbacks(queues.queue(call, timeout));
         boolean named = options.name() != null;
         boolean withStatus = named || (options.key() != null && reportsDuplicates());
         BiFunction<EncodedMessage, SendOptions, CompletableFuture<SendResult>> send = withStatus
@@ -134,7 +135,7 @@ record SendRoutes(RaftNode node, QueueRoutes queues) {
         }
         Consumer<Sends> sends = SendJson.permitted(call, node, outgoing);
         String first = Uri.queueName(String.valueOf(outgoing.get(0).queue()));
-        return NodeInternals.of(node)
+        return RequestViews.of(node)
                 .sendAtomicallyAs(queues.queue(call, first, timeout), sends)
                 .thenApply(results -> response(results, true));
     }

@@ -4,6 +4,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import io.raftqueue.internal.queue.Result;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,11 +77,12 @@ final class FetchCommands {
         if (consumers.memory.isExhausted()) {
             return false;
         }
-        CompletableFuture<Result> result = consumers.backend.leaseOnArrival(
-                mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
-                waitNanos,
-                leasedAt -> fetch.submittedAt = leasedAt,
-                (@Nullable Result late) -> callers.onResult(fetch, late));
+        CompletableFuture<Result> result = Objects.requireNonNull(consumers.client)
+                .leaseOnArrival(
+                        mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
+                        waitNanos,
+                        leasedAt -> fetch.submittedAt = leasedAt,
+                        (@Nullable Result late) -> callers.onResult(fetch, late));
         if (result != null) {
             fetch.waits = true;
             fetch.messages = wanted;

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.fetch;
 
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.Collection;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +30,10 @@ public final class LocalConsumers {
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     final QueueBackend backend;
+
+    /** The same backend if it is a client's, or null. */
+    final @Nullable ClientBackend client;
+
     final ScheduledExecutorService timer;
 
     /** Threads that read taken messages and never run users' code. */
@@ -59,6 +65,7 @@ public final class LocalConsumers {
             int maxMessageBytes,
             FetchedBytes memory) {
         this.backend = backend;
+        this.client = backend instanceof ClientBackend remote ? remote : null;
         this.timer = timer;
         this.readers = readers;
         this.clock = clock;
@@ -66,8 +73,10 @@ public final class LocalConsumers {
         this.memory = memory;
         this.returns = new Returns(backend, timer, lifecycle);
         backend.onArrival(queue -> waitQueuesOf(queue).forEach(WaitingCallers::reevaluate));
-        backend.onRejection((queue, reason) ->
-                waitQueuesOf(queue).forEach(callers -> callers.stop(caller -> caller.waiting, reason)));
+        if (client != null) {
+            client.onRejection((queue, reason) ->
+                    waitQueuesOf(queue).forEach(callers -> callers.stop(caller -> caller.waiting, reason)));
+        }
     }
 
     private Collection<WaitingCallers> waitQueuesOf(String queue) {
@@ -136,7 +145,7 @@ public final class LocalConsumers {
     }
 
     boolean leasesOnArrival() {
-        return backend.leasesOnArrival() && !leaseOnArrivalDisabled;
+        return client != null && !leaseOnArrivalDisabled;
     }
 
     /** Returns whether a fetch from this queue is unresolved, or its messages are being handed over or returned. */

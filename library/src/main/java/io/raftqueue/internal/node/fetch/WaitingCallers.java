@@ -9,6 +9,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.text.Causes;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -171,8 +172,9 @@ final class WaitingCallers {
                 propose(available - fetches.messages, stats == null ? 0 : stats.bytes(), outside);
             } else if (available == 0 && handovers.returning() == 0) {
                 proposeWaiting(outside);
-                if (waitQueue.firstUncovered != null) {
-                    outside.add(() -> consumers.backend.watchQueue(queue, mode.leases()));
+                ClientBackend client = consumers.client;
+                if (client != null && waitQueue.firstUncovered != null) { // a member reports all arrivals unasked
+                    outside.add(() -> client.watchQueue(queue, mode.leases()));
                 }
                 checkEmpty(outside);
             }

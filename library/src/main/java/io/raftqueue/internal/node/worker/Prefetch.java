@@ -1,6 +1,7 @@
 package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.queue.Setting;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -10,9 +11,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class Prefetch {
     static final int MAX_MESSAGES = 2_000;
-
-    /** With this delivery limit or a lower one, a few crashes would dead-letter messages that no handler has seen. */
-    private static final int LOW_DELIVERY_LIMIT = 3;
 
     /** The approximate heap use of a buffered message apart from its payload. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
@@ -90,7 +88,7 @@ final class Prefetch {
     }
 
     private boolean hasLowDeliveryLimit() {
-        return maxDeliveries != 0 && maxDeliveries <= LOW_DELIVERY_LIMIT;
+        return Setting.isLowDeliveryLimit(maxDeliveries);
     }
 
     /** Returns whether a crash while the message waits would bring it too close to being dead-lettered. */

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -85,8 +85,8 @@ final class ClusterBinding {
                     "the servers that were cluster {} are now cluster {}, which was probably restored or recreated;"
                             + " continuing with it. Messages that were received from the old cluster can no longer be"
                             + " acknowledged or returned",
-                    ServerInfo.shortId(own),
-                    ServerInfo.shortId(other));
+                    ClusterId.shortId(own),
+                    ClusterId.shortId(other));
             named.clear();
             onChange.run();
             epoch = new Epoch(epoch.number + 1, other);

@@ -22,7 +22,7 @@ import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
-import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
 import java.time.Duration;
@@ -46,7 +46,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The backend of a client, which reaches the cluster through its servers. */
-public final class RemoteReplica implements QueueBackend {
+public final class RemoteReplica implements ClientBackend {
     private static final long TICK_MILLIS = 20;
     private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(6);
 
@@ -397,11 +397,6 @@ public final class RemoteReplica implements QueueBackend {
         if (!leases || !waitingLeases.isPolling(queue)) {
             watcher.watch(queue, leases);
         }
-    }
-
-    @Override
-    public boolean leasesOnArrival() {
-        return true;
     }
 
     @Override

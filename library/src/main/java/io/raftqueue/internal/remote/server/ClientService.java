@@ -15,10 +15,10 @@ import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ProtocolResponse.Body;
-import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.ClusterId;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -67,7 +67,7 @@ public final class ClientService {
         this.readers = readers;
         this.responses = new Responses(backend, member, readers);
         var waiting = new WaitingClients(backend, timer);
-        this.writes = new ClientWrites(backend, options, responses, waiting, timer);
+        this.writes = new ClientWrites(backend, member, options, responses, waiting, timer);
         this.longPolls = new LongPolls(backend, options, responses, waiting, writes, timer);
     }
 
@@ -119,12 +119,12 @@ public final class ClientService {
         return own == null || !member.status().ready()
                 ? new ClientFailure(
                         ClientFailure.Kind.UNAVAILABLE,
-                        "not applied: this node is not in the client's cluster " + ServerInfo.shortId(expected) + ": "
+                        "not applied: this node is not in the client's cluster " + ClusterId.shortId(expected) + ": "
                                 + backend.describeState())
                 : new ClientFailure(
                         ClientFailure.Kind.WRONG_CLUSTER,
-                        "not applied: this node is in cluster " + ServerInfo.shortId(own)
-                                + ", but the client has been using cluster " + ServerInfo.shortId(expected)
+                        "not applied: this node is in cluster " + ClusterId.shortId(own)
+                                + ", but the client has been using cluster " + ClusterId.shortId(expected)
                                 + "; correct the client's addresses, or restart it to use the other cluster");
     }
 

@@ -12,6 +12,7 @@ import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.server.WaitingClients.Turn;
+import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,6 +40,7 @@ final class ClientWrites {
 
     ClientWrites(
             QueueBackend backend,
+            ClusterMember member,
             NodeOptions options,
             Responses responses,
             WaitingClients waiting,
@@ -47,7 +49,7 @@ final class ClientWrites {
         this.options = options;
         this.responses = responses;
         this.waiting = waiting;
-        this.putBacks = new PutBackVerifier(backend);
+        this.putBacks = new PutBackVerifier(backend, member);
         this.sequencer = new RequestSequencer(timer);
     }
 

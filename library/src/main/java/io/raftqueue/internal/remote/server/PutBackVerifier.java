@@ -6,19 +6,20 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.remote.ClientPermissions;
+import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.TakeLedger;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Keeps a client that may not send to a queue from adding or altering its messages by a put-back. */
-record PutBackVerifier(QueueBackend backend) {
+record PutBackVerifier(QueueBackend backend, ClusterMember member) {
     /** The highest value of {@code maxMessageBytes}: no larger message was ever stored. */
     private static final int MAX_MESSAGE_BYTES = 16 << 20;
 
     /** Starts recording takes. Until then, every put-back is accepted. */
     void enable() {
-        TakeLedger ledger = backend.takeLedger();
+        TakeLedger ledger = member.takeLedger();
         if (ledger != null) {
             ledger.enable();
         }
@@ -29,7 +30,7 @@ record PutBackVerifier(QueueBackend backend) {
      * would reject: this member may not have applied or recorded the take yet.
      */
     CompletableFuture<Void> prepare(List<Command> commands, ClientPermissions permissions, long deadlineNanos) {
-        TakeLedger ledger = backend.takeLedger();
+        TakeLedger ledger = member.takeLedger();
         for (Command command : commands) {
             if (ledger != null && findForged(command, permissions) > 0) {
                 return backend.readBarrier(deadlineNanos).thenCompose(upToDate -> ledger.flush());
@@ -68,7 +69,7 @@ record PutBackVerifier(QueueBackend backend) {
         if (!(command instanceof Command.PutBack putBack) || permissions.allows(ClientRole.SEND, putBack.queue())) {
             return 0;
         }
-        TakeLedger ledger = backend.takeLedger();
+        TakeLedger ledger = member.takeLedger();
         for (Command.Returned returned : putBack.messages()) {
             if (ledger != null && ledger.isForged(putBack.queueUid(), returned.id(), returned.message())) {
                 return returned.id();

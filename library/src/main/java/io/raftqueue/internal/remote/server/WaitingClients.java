@@ -26,12 +26,6 @@ final class WaitingClients {
     /** How long a client that was only signalled has to fetch. */
     private static final long SIGNAL_TURN_MILLIS = 10;
 
-    /**
-     * Behind a proxy, a node cannot always tell that a waiting client has died, and a lease for it counts as a delivery.
-     * Up to this delivery limit that could dead-letter a message, so the client is only signalled.
-     */
-    private static final long LOW_DELIVERY_LIMIT = 3;
-
     /** One waiting request. */
     static final class Waiter {
         private final List<Watch> queues;
@@ -152,9 +146,12 @@ final class WaitingClients {
         }
     }
 
+    /**
+     * Behind a proxy, a node cannot always tell that a waiting client has died, and a lease for it counts as a delivery.
+     * With a low delivery limit that could dead-letter a message, so the client is only signalled.
+     */
     private static boolean mayLease(ReplicatedQueueStats stats) {
-        long limit = stats.settings().get(Setting.MAX_DELIVERIES);
-        return limit == 0 || limit > LOW_DELIVERY_LIMIT;
+        return !Setting.isLowDeliveryLimit(stats.settings().get(Setting.MAX_DELIVERIES));
     }
 
     /** Ends a turn, and wakes the next clients if messages remain. Idempotent. */

@@ -7,11 +7,11 @@ import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.NodeIdentity;
 import io.raftqueue.internal.log.disk.NioDirectory;
-import io.raftqueue.internal.membership.ClusterIdentity;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.offline.DirectorySummary.Peer;
 import io.raftqueue.internal.replica.offline.MemberProbe.ProbeResult;
+import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public final class Recovery {
     private DirectorySummary contents(StoppedReplica replica, Map<String, String> descriptions) {
         return new DirectorySummary(
                 identity.name(),
-                ClusterIdentity.shortId(members.clusterId()),
+                ClusterId.shortId(members.clusterId()),
                 replica.lastTerm(),
                 replica.lastIndex(),
                 replica.state().allStats().stream()

@@ -30,4 +30,10 @@ public interface Replica extends QueueBackend, ClusterMember {
     default boolean hasLeader() {
         return status().leaderId() != null;
     }
+
+    /** A member applies all commands in submission order. */
+    @Override
+    default boolean hasPendingCallsOnThisThread() {
+        return false;
+    }
 }

@@ -4,7 +4,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.lifecycle.Lifecycle;
-import io.raftqueue.internal.membership.ClusterIdentity;
+import io.raftqueue.internal.text.ClusterId;
 import java.nio.file.FileSystemException;
 import java.util.List;
 import java.util.Map;
@@ -119,7 +119,7 @@ public final class PublishedStatus {
                 : outdated && f.role() == Role.LEADER ? Role.CANDIDATE : f.role();
         return new NodeStatus(
                 source.self().name(),
-                f.clusterId() == null ? null : ClusterIdentity.shortId(f.clusterId()),
+                f.clusterId() == null ? null : ClusterId.shortId(f.clusterId()),
                 role,
                 leader == null ? null : leader.id(),
                 leader == null ? null : leader.raftAddress(),

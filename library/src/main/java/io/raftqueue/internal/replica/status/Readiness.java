@@ -3,7 +3,7 @@ package io.raftqueue.internal.replica.status;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
-import io.raftqueue.internal.membership.ClusterIdentity;
+import io.raftqueue.internal.text.ClusterId;
 import io.raftqueue.internal.text.TimeText;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -151,7 +151,7 @@ final class Readiness {
         if (f.configuration() == null) {
             return f.joinProblem() != null ? f.joinProblem() : "in no cluster yet: waiting to be added";
         }
-        String cluster = ClusterIdentity.shortId(f.configuration().clusterId());
+        String cluster = ClusterId.shortId(f.configuration().clusterId());
         if (f.removed()) {
             return "removed from cluster " + cluster;
         }

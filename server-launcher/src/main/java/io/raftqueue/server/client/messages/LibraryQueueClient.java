@@ -24,7 +24,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
-import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.server.client.ClientCredentials;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -289,7 +289,7 @@ final class LibraryQueueClient implements QueueClient {
     public Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job) {
         RaftQueue<EncodedMessage> handle = handle(queue);
         var options = WorkerOptions.of(concurrency).maxRun(MAX_RUN).drain(DRAIN);
-        return NodeInternals.of(handle.node())
+        return WorkerControl.of(handle)
                 .withWorkerLease(handle, lease)
                 .subscribe(
                         name == null ? options : options.name(name),
@@ -331,12 +331,12 @@ final class LibraryQueueClient implements QueueClient {
 
     @Override
     public void disableLeaseOnArrival(String queue) {
-        NodeInternals.of(handle(queue).node()).disableLeaseOnArrival();
+        WorkerControl.of(handle(queue)).disableLeaseOnArrival();
     }
 
     @Override
     public boolean isFetching(String queue) {
-        return NodeInternals.of(handle(queue).node()).isFetching(queue);
+        return WorkerControl.of(handle(queue)).isFetching(queue);
     }
 
     @Override

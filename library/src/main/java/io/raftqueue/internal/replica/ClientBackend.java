@@ -1,0 +1,44 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand.Lease;
+import io.raftqueue.internal.queue.Result;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A backend that is served by remote servers, and so learns only what it asks them for. */
+public interface ClientBackend extends QueueBackend {
+    /**
+     * Registers interest in an empty queue, so that new messages are reported through {@link #onArrival}. Never blocks.
+     *
+     * @param leases whether the waiting callers want to lease the messages
+     */
+    void watchQueue(String queue, boolean leases);
+
+    /**
+     * Applies a lease as soon as its queue has messages, which saves the round trip between the signal of
+     * {@link #watchQueue} and the lease. The result has no messages if none arrived in time. Cancelling the future ends
+     * the wait. Never blocks.
+     *
+     * @param maxWaitNanos the longest that the caller can wait; the backend may wait less
+     * @param onLeased called before the result, with a time that is not later than the start of the lease
+     * @param late see {@link #submit(Command, long, Consumer)}
+     * @return null if that is not possible now; call {@link #watchQueue} instead
+     */
+    @Nullable
+    CompletableFuture<Result> leaseOnArrival(
+            Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late);
+
+    /** Registers a listener for fetches from a queue that a server rejects. */
+    void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener);
+
+    /**
+     * Converts the queue uid of a take or lease to the one that its cluster uses, for receipts: see
+     * {@code ClusterEpochs}.
+     */
+    long clusterUid(long queueUid);
+}
