@@ -46,8 +46,9 @@
     <!-- Fixed, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. CONTRIBUTING.md describes each. -->
-    <excludedGroups>slow,campaign,machine,browser,stock,fuzz,heavy,benchmark</excludedGroups>
+    <!-- JUnit tags that mvn verify excludes; -Dgroups=campaign runs one of them. CONTRIBUTING.md describes each.
+         .ci/run reads this line, and runs the tests of every tag but benchmark. -->
+    <excludedGroups>gate,compatibility,fuzz,slow,campaign,machine,browser,stock,strict,benchmark</excludedGroups>
 
     <!-- More test JVMs than cores, because most tests spend more time waiting for clusters and disks than computing. -->
     <test.forks>4</test.forks>

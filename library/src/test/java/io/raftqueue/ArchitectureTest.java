@@ -19,6 +19,7 @@ import java.io.ObjectOutputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * The library's architecture: allowed dependencies between packages, and what the deterministic packages must not use.
  */
+@Tag("deterministic")
 class ArchitectureTest {
     private static final String API = "io.raftqueue";
     private static final String INTERNAL = "io.raftqueue.internal.";

@@ -11,12 +11,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that HTTP and JMX expose what the Java API offers, by looking at which API methods their code calls. A new
  * operation, option or statistic must be exposed in both, or listed here with a reason.
  */
+@Tag("deterministic")
 class InterfaceParityTest {
     /** Methods, keyed by the reason for the exemption. */
     private static final Map<String, List<String>> JAVA_ONLY = Map.of(

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.PropertyNamingStrategies;
@@ -18,6 +19,7 @@ import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Payloads that are written for Jackson 3, as in Spring Boot 4. Jackson 2 would lose their content silently. */
+@Tag("deterministic")
 class Jackson3PayloadsTest {
     private static final JsonMapper JACKSON_3 = new JsonMapper();
     private static final JsonNode BODY = JACKSON_3.readTree("{\"amount\":990}");

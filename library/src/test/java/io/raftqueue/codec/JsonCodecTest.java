@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Realistic payloads: subclasses, generic types, times, long strings, and classes that cannot be deserialized. */
+@Tag("deterministic")
 class JsonCodecTest {
     interface Event {
         String getId();

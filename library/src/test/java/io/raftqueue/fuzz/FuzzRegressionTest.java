@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs every target on its seeds, on a few hundred seeded mutations of them, and on all past findings in
  * {@code src/test/resources/fuzz/<target>}. {@link FuzzCampaignTest} searches for new ones.
  */
+@Tag("deterministic")
 class FuzzRegressionTest {
     private static final int MUTATIONS = Integer.getInteger("fuzz.mutations", 300);
 

@@ -33,11 +33,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The manual's error table lists every error, and agrees with the code about each. */
+@Tag("deterministic")
 class ErrorTableTest {
     private static final Pattern STATUS_AND_TYPE = Pattern.compile("(\\d{3}) `([a-z-]+)`");
 

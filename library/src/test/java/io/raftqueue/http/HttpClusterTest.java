@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three real nodes, accessed only over HTTP. */
-@Tag("slow")
+@Tag("gate")
 class HttpClusterTest {
     @TempDir
     Path directory;

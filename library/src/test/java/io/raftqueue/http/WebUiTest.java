@@ -45,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("browser")
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("gate")
 class WebUiTest {
     @TempDir
     static Path directory;

@@ -13,9 +13,11 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The classes, tests, properties and packages that the pages name exist. */
+@Tag("deterministic")
 class NamesTest {
     private static final Pattern TESTS = Pattern.compile("\\.ci/test ([A-Za-z][\\w,#]+)");
     private static final Pattern PROPERTIES = Pattern.compile("-D([a-z][a-z.]+)(?:=|\\b)");

@@ -7,9 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Operators search the manual for the text that they see, so the messages and labels that it quotes must exist. */
+@Tag("deterministic")
 class QuotedMessagesTest {
     /** Returns the text of the library's main sources and resources, with adjacent string literals joined. */
     private static String sources(String suffix) throws IOException {

@@ -13,10 +13,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A program written against a release still compiles and runs. */
+@Tag("deterministic")
 class ReleasedApiTest {
     private static final String ABSTRACT_METHOD = " is implemented with ";
 

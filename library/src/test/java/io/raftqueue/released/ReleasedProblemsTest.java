@@ -9,9 +9,11 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.ProblemJson;
 import java.io.IOException;
 import java.util.ArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Problems keep their released status, type and title. Under RFC 9457 only the detail varies between occurrences. */
+@Tag("deterministic")
 class ReleasedProblemsTest {
     private static final String RELEASED = """
             400 malformed The request is malformed

@@ -11,11 +11,13 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The dependencies between the launcher's packages. */
+@Tag("deterministic")
 class ArchitectureTest {
     private static final String ROOT = "io.raftqueue.server";
     private static final String JMX = ROOT + ".jmx";

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Measures the failover time, from killing or freezing the leader to the first acknowledged send. Runs three failovers
  * by default; use {@code -Dqueue.failovers=10} for a long run.
  */
-@Tag("campaign")
+@Tag("strict")
 class FailoverIT {
     private static final int FAILOVERS = Integer.getInteger("queue.failovers", 3);
 

@@ -7,10 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** Checks that the manual's table of flags matches the usage text. */
+@Tag("deterministic")
 class FlagsTableTest {
     private static final Pattern DEFAULT = Pattern.compile(" Default: (.*)\\.$");
 

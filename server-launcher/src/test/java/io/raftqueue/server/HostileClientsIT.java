@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * and hostile periods alternate, and their median rates are compared. The bounds allow for a busy machine;
  * {@code -Dqueue.strict=true} selects those for an idle one.
  */
-@Tag("campaign")
+@Tag("strict")
 class HostileClientsIT {
     private static final double MIN_RATIO = Boolean.getBoolean("queue.strict") ? 0.8 : 0.1;
     private static final int TURNS = 3;

@@ -6,8 +6,10 @@ import io.raftqueue.simulation.FifoChecker;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class InterruptedTakesTest {
     private final InterruptedTakes takes = new InterruptedTakes(Duration.ofSeconds(5));
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Rounds of kill -9 while three clients send to three nodes: no acknowledged message is lost, duplicated or reordered.
  * Runs three rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
-@Tag("campaign")
+@Tag("gate")
 class KillRoundsIT {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 3);
     private static final long SEED = Long.getLong("queue.seed", 1);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * {@code -Dqueue.drill.entries=100000} for a long run, and {@code -Dqueue.strict=true} for the bounds of an idle
  * machine.
  */
-@Tag("campaign")
+@Tag("strict")
 class LaggingFollowerIT {
     private static final int ENTRIES = Integer.getInteger("queue.drill.entries", 3_000);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");

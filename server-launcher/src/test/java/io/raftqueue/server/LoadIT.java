@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Measures the effect on clients while one member is frozen or a new one joins. The bounds allow for a busy machine;
  * {@code -Dqueue.strict=true} selects those for an idle one.
  */
-@Tag("campaign")
+@Tag("strict")
 class LoadIT {
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");
     private static final int BACKLOG = STRICT ? 10_000 : 2_000;

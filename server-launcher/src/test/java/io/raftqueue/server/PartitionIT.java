@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * partition heals. Runs one short partition by default; use {@code -Dqueue.drill.rounds=10} for a long run with longer
  * partitions, and {@code -Dqueue.strict=true} for the bounds of an idle machine. Requires root.
  */
-@Tag("machine")
+@Tag("strict")
 class PartitionIT {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 1);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");

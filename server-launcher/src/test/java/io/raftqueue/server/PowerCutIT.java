@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * acknowledged message may be lost, duplicated or reordered. Runs two cuts by default, one of a single node and one of
  * all three; use {@code -Dqueue.powercuts=30} for a long run. Requires root, loop devices and python3.
  */
-@Tag("machine")
+@Tag("strict")
 class PowerCutIT {
     private static final int CUTS = Integer.getInteger("queue.powercuts", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);

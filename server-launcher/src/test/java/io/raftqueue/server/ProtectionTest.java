@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import picocli.CommandLine;
 
 /** Common mistakes in the files and flags of a secure cluster. */
 @Timeout(120)
+@Tag("deterministic")
 class ProtectionTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client and the commands of release 2d4fa509 work against a cluster of this build, through a follower. */
-@Tag("campaign")
+@Tag("compatibility")
 class ReleasedClientsIT {
     @RegisterExtension
     final Processes processes = new Processes();

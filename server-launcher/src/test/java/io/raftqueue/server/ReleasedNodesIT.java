@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands and nodes of this build work with a node of each release. */
-@Tag("campaign")
+@Tag("compatibility")
 class ReleasedNodesIT {
     @RegisterExtension
     final Processes processes = new Processes();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Upgrades the nodes of a released jar to this build one at a time, while clients of every node send, take and
  * long-poll.
  */
-@Tag("campaign")
+@Tag("compatibility")
 class RollingUpgradeIT {
     @RegisterExtension
     final Processes processes = new Processes();

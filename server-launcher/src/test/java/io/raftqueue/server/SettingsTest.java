@@ -7,6 +7,7 @@ import io.raftqueue.internal.text.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,6 +18,7 @@ import picocli.CommandLine;
 /**
  * Tests how flags and environment variables become a node's settings. FlagsIT covers the exit codes for invalid ones.
  */
+@Tag("deterministic")
 class SettingsTest {
     private static Settings settings(Map<String, String> environment, String... args) {
         var flags = new Flags();

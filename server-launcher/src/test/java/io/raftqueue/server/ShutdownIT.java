@@ -17,7 +17,7 @@ class ShutdownIT {
     final Processes processes = new Processes();
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void leaderTransfersLeadershipSoSendsContinue() throws Exception {
         var cluster = new ThreeNodeCluster(processes).startAll();
         int leader = cluster.leader();
@@ -34,7 +34,7 @@ class ShutdownIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void ctrlCStopsSingleNodeAndNodeWaitingToJoin() throws Exception {
         NodeProcess alone =
                 processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
@@ -49,7 +49,7 @@ class ShutdownIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void longPollGetsResponseBeforeShutdown() throws Exception {
         int http = processes.freePort();
         NodeProcess node =

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * default; use {@code -Dqueue.drill.rounds=10} for a long run, and {@code -Dqueue.strict=true} for the bounds of an
  * idle machine. Requires a C compiler.
  */
-@Tag("machine")
+@Tag("strict")
 class SlowDiskIT {
     private static final int TURNS = Integer.getInteger("queue.drill.rounds", 1);
     private static final boolean STRICT = Boolean.getBoolean("queue.strict");

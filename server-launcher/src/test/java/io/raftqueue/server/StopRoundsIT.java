@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * nothing was taken. A message sent during shutdown is either stored and acknowledged, or not in the queue. Runs four
  * rounds by default; use {@code -Dqueue.rounds=20} for a long run.
  */
-@Tag("campaign")
+@Tag("gate")
 class StopRoundsIT {
     private static final int ROUNDS = Integer.getInteger("queue.rounds", 4);
     private static final long SEED = Long.getLong("queue.seed", 1);

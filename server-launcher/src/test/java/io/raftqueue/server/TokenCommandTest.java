@@ -17,12 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code queue token} creates a token with the requested permissions and stores no secret in the access file. */
+@Tag("deterministic")
 class TokenCommandTest {
     @TempDir
     Path directory;

@@ -3,9 +3,11 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each case has three messages and at most one request that a killed worker had in flight. */
+@Tag("deterministic")
 class WorkerJournalsTest {
     private static final int ACKED = 204;
     private static final int KILLED = 0;

@@ -18,7 +18,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The outbox tests on a real PostgreSQL. */
-@Tag("campaign")
+@Tag("gate")
 class PostgresOutboxTest extends OutboxTest {
     private static Postgres postgres;
 

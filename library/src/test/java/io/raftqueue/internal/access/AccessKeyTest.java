@@ -3,8 +3,10 @@ package io.raftqueue.internal.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class AccessKeyTest {
     private static final String TOKEN = "rq_" + "A".repeat(43);
     private static final String KEY =

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A follower's responses when several requests arrive in one batch. */
+@Tag("deterministic")
 class FollowerResponsesTest {
     private static final UUID CLUSTER = new UUID(0xC1, 1);
     private static final UUID LEADER = new UUID(0xA, 1);

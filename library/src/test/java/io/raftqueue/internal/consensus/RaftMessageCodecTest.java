@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The wire format is pinned byte for byte: change the version when it changes. */
+@Tag("deterministic")
 class RaftMessageCodecTest {
     private static final UUID CLUSTER = new UUID(0xC1, 0xC2);
     private static final UUID FROM = new UUID(0xA1, 0xA2);

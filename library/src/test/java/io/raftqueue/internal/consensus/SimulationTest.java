@@ -2,12 +2,14 @@ package io.raftqueue.internal.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Seeded simulations of whole clusters, each checked against Raft's invariants and FIFO queue semantics.
  * {@code -Dsimulation.schedules=1000000} runs the long campaign, and {@code -Dsimulation.seed=} sets the first seed.
  */
+@Tag("deterministic")
 class SimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.schedules", 1000);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);

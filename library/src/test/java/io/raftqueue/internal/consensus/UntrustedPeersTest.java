@@ -16,9 +16,11 @@ import io.raftqueue.internal.consensus.RaftMessage.VoteRequest;
 import io.raftqueue.internal.consensus.RaftMessage.VoteResponse;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Any peer that knows the cluster id can send arbitrary messages to its members. */
+@Tag("deterministic")
 class UntrustedPeersTest {
     private static final UUID UNKNOWN_PEER = new UUID(6, 6);
 

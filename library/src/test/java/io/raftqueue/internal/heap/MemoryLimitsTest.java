@@ -7,9 +7,11 @@ import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("deterministic")
 class MemoryLimitsTest {
     /** Every other limit counts as outside the budget, so that a new one cannot be forgotten here. */
     private static final Set<String> WITHIN_BUDGET =

@@ -3,10 +3,12 @@ package io.raftqueue.internal.httpclient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("deterministic")
 class ErrorResponsesTest {
     @ParameterizedTest
     @CsvSource(

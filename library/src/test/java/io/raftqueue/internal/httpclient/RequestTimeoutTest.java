@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request times out when it makes no progress, and only then. */
-@Tag("slow")
+@Tag("gate")
 @Timeout(60)
 class RequestTimeoutTest {
     private static final int TIMEOUT_MILLIS = 2_000;

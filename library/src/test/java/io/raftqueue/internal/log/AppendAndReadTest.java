@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Entries read back unchanged, also after a graceful shutdown or a kill, across segments, truncations and large
  * records.
  */
+@Tag("deterministic")
 class AppendAndReadTest {
     @Test
     void aNewLogIsEmpty() {

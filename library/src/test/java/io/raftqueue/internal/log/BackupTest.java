@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A backup contains all messages and is either accepted or rejected as a whole. */
+@Tag("deterministic")
 class BackupTest {
     private static final BackupOrigin ORIGIN =
             new BackupOrigin(1_790_000_000_000L, new ClockCheckpoint(4, 700, -5, true));

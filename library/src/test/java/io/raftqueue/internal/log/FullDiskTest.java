@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Below the watermark the node rejects sends. Takes keep working even when other programs then fill the disk
  * completely.
  */
+@Tag("deterministic")
 class FullDiskTest {
     private static final LogOptions OPTIONS =
             LogFixture.SMALL.withSegmentBytes(64 << 10).withWatermark(512 << 10, 0.9);

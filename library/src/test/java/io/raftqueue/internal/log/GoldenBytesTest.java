@@ -12,9 +12,11 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pins the on-disk formats byte for byte. A change here is a new format version, which must still read these bytes. */
+@Tag("deterministic")
 class GoldenBytesTest {
     private static final UUID INCARNATION = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final Checksum CHECKSUM = new Checksum(INCARNATION);

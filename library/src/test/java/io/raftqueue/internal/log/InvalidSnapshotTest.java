@@ -7,11 +7,13 @@ import io.raftqueue.internal.log.SnapshotFile.LiveQueue;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A snapshot with a valid checksum but invalid content is treated as corrupt. */
+@Tag("deterministic")
 class InvalidSnapshotTest {
     private static final SnapshotFile GOOD = new SnapshotFile(
             new StoredSnapshot(42, 5, 1000, new byte[3], new byte[2]),

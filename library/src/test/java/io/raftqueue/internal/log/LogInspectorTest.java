@@ -9,10 +9,12 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the output of {@code log verify} and {@code log dump}, and that they change nothing. */
+@Tag("deterministic")
 class LogInspectorTest {
     private static SimulatedDisk stoppedNode() {
         SimulatedDisk disk = new SimulatedDisk();

@@ -7,9 +7,11 @@ import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bodies stay in the log until they are taken, a snapshot holds only counters, and disk space is reclaimed. */
+@Tag("deterministic")
 class MessagesAndSnapshotsTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);

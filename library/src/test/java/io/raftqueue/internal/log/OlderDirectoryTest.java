@@ -7,11 +7,13 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Opens a directory written by the first release of this format: segments, summaries, a compacted file and a snapshot.
  */
+@Tag("deterministic")
 class OlderDirectoryTest {
     private static SimulatedDisk written() throws IOException {
         SimulatedDisk disk = new SimulatedDisk();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
  * A killed process leaves directory entries and data that exist only in the page cache. The next process must fsync
  * them before relying on them, because a power cut can still undo them.
  */
+@Tag("deterministic")
 class RecoveryDurabilityTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);

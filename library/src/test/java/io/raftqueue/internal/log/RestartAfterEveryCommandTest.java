@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
  * After any sequence of commands, a snapshot's body index can be restored and locates every body. Run more seeds with
  * -Dseeds=N.
  */
+@Tag("deterministic")
 class RestartAfterEveryCommandTest {
     private static final UUID NODE = new UUID(1, 1);
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The compact list behaves like a plain map for any workload, and stays small. */
+@Tag("deterministic")
 class RunListTest {
     /** Adds runs of mixed shapes to the list and message by message to the model. */
     private static void fill(RunList list, TreeMap<Long, RunList.Location> model, Random random, int runs) {

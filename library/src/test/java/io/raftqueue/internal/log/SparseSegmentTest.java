@@ -7,9 +7,11 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Under heavy writing, segments are sparse files. They must be as safe as zero-filled ones. */
+@Tag("deterministic")
 class SparseSegmentTest {
     private static final int SEGMENT = 512 << 10;
     private static final int LARGE = 200 << 10;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.internal.log.disk.NioDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A user with write access to the data directory must not be able to make the node overwrite another file through a
  * symlink.
  */
+@Tag("deterministic")
 class SymlinkSafetyTest {
     @TempDir
     private Path directory;

@@ -9,12 +9,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A snapshot transfer includes messages taken before it, if the leader still has them, for consumers that have not read
  * them yet.
  */
+@Tag("deterministic")
 class TakenMessagesTransferTest {
     private static LogFixture open(SimulatedDisk disk) {
         return LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);

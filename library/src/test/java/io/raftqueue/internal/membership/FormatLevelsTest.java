@@ -10,9 +10,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A new kind of command is proposed only when every member reads it. */
+@Tag("deterministic")
 class FormatLevelsTest {
     private final Map<Integer, Integer> reported = new HashMap<>();
     private final FormatLevels levels = new FormatLevels(member(1).incarnation());

@@ -7,8 +7,10 @@ import io.raftqueue.internal.consensus.Member;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class PeerHealthTest {
     private static final UUID OTHER = new UUID(0, 2);
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.net.DuplicateProcesses.Verdict;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two processes with the identity of one data directory: a successor is accepted, a duplicate is not. */
+@Tag("deterministic")
 class DuplicateProcessesTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final UUID NODE = new UUID(1, 1);

@@ -11,9 +11,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A frame arrives intact, or the connection is closed. */
+@Tag("deterministic")
 public class FramesTest {
     private static byte[] frame(byte[] payload) {
         ByteBuffer bytes = ByteBuffer.allocate(Frames.HEADER + payload.length);

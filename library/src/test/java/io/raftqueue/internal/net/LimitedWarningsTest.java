@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Warnings that any peer can trigger at any rate do not flood the log. */
+@Tag("deterministic")
 class LimitedWarningsTest {
     @Test
     void logsAFewPerMinuteAndCountsTheRest() {

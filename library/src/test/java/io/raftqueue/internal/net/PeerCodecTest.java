@@ -29,9 +29,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The wire format between members is pinned, and safe to decode from untrusted input. */
+@Tag("deterministic")
 public class PeerCodecTest {
     private static final UUID CLUSTER = new UUID(0x1111, 0x2222);
     private static final UUID SENDER = new UUID(0x3333, 0x4444);

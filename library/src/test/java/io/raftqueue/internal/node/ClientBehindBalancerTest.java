@@ -304,7 +304,7 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    @Tag("campaign")
+    @Tag("gate")
     void waiterFailsOverFromUnresponsiveNode() {
         balancer.rule = (connection, request) -> {
             if (new String(request, StandardCharsets.ISO_8859_1).contains(AWAIT)) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a client of three nodes that crash and restart, on a network that drops every tenth response. */
 @Timeout(180)
-@Tag("campaign")
+@Tag("gate")
 class ClientFaultToleranceTest {
     private static final int NODES = 3;
 

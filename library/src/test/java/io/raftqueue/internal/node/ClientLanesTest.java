@@ -353,7 +353,7 @@ class ClientLanesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void closeReturnsTheMessagesOfACancelledTakeAfterALongOutage() {
         fixture.queue().sendAll(Collections.nCopies(100, "x"));
         assertThat(orders.size()).isEqualTo(100);

@@ -56,7 +56,7 @@ class ClusterLeasesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void workersThatWaitWriteNothing() throws Exception {
         try (var cluster = ClusterFixture.started(directory, 3)) {
             cluster.queue(1).send("first");
@@ -74,7 +74,7 @@ class ClusterLeasesTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void leaseExtensionsAreBatched() throws Exception {
         int workers = 30;
         Duration lease = Duration.ofSeconds(2);
@@ -129,7 +129,7 @@ class ClusterLeasesTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, WorkerOptions.AUTO_PREFETCH})
-    @Tag("slow")
+    @Tag("gate")
     void eachMessageIsAckedOnceDespiteANodeCrash(int prefetch) throws Exception {
         WorkerOptions options = WorkerOptions.of(8).prefetch(prefetch);
         Map<String, Set<Handling>> handled = new ConcurrentHashMap<>();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends a batch within the size limit whose transfer takes longer than the election timeout. */
-@Tag("heavy") // needs an idle machine; LoadSimulationTest covers this in simulated time
+@Tag("strict") // needs an idle machine; LoadSimulationTest covers this in simulated time
 @Timeout(180)
 class LargeBatchOnSlowNetworkTest {
     private static final long BYTES_PER_SECOND = Long.getLong("mbit", 50) * 125_000;

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** User code may throw, block, or pass invalid values. That must not lose messages or affect other callers. */
 @Timeout(60)
-@Tag("slow")
+@Tag("gate")
 class MisbehavingUserCodeTest {
     private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends continuously exceed the network's bandwidth. They may be slow, but must keep completing. */
-@Tag("heavy") // needs an idle machine; LoadSimulationTest covers this in simulated time
+@Tag("strict") // needs an idle machine; LoadSimulationTest covers this in simulated time
 @Timeout(180)
 class SaturatedNetworkTest {
     private static final long BYTES_PER_SECOND = Long.getLong("mbit", 100) * 125_000;

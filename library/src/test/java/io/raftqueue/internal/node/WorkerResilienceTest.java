@@ -43,7 +43,7 @@ import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 
 /** A worker keeps working when users' code hangs or throws, and when the cluster refuses its commands. */
-@Tag("slow")
+@Tag("gate")
 @Timeout(120)
 class WorkerResilienceTest {
     private static final Duration LEASE = Duration.ofSeconds(1);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * With millions of waiting messages, the state and its snapshot stay within a few kilobytes and the stats stay
  * accurate.
  */
+@Tag("deterministic")
 class BacklogTest {
     private static final int TEN_MILLION = 10_000_000;
     private static final int EIGHT_KILOBYTES = 8 * 1024;

@@ -9,9 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Eviction of client sessions and results. {@code clients.txt} covers the usual case. */
+@Tag("deterministic")
 class ClientSessionsTest {
     private static final UUID NODE = new UUID(1, 1);
 

@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands round-trip, and the sizes that batching relies on are correct. */
+@Tag("deterministic")
 class CommandCodecTest {
     private static final UUID NODE = new UUID(1, 2);
 

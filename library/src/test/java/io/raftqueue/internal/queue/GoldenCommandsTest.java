@@ -19,9 +19,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pins the encoding of every command and result, so that each release can read what the previous one wrote. */
+@Tag("deterministic")
 class GoldenCommandsTest {
     private static final UUID NODE = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     private static final long MAY_2022 = 1_652_635_149_000L;

@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pins the snapshot format, so that a node can read what the previous release wrote. */
+@Tag("deterministic")
 class GoldenSnapshotTest {
     private static final UUID ONE = UUID.fromString("00112233-4455-6677-0101-010101010101");
     private static final UUID TWO = UUID.fromString("00112233-4455-6677-0202-020202020202");

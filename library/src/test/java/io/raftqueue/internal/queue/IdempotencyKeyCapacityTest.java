@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** More than a million idempotency keys are retained at once, in bounded memory. */
+@Tag("deterministic")
 class IdempotencyKeyCapacityTest {
     private static final long MEMORY = 64 << 20;
 

@@ -8,9 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A large message is decoded as a view of its batch. */
+@Tag("deterministic")
 class LargeMessageTest {
     private static final int SIZE = 1 << 20;
 

@@ -11,11 +11,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The guarantees that the state's host relies on, beyond the rules covered by the scripts. */
+@Tag("deterministic")
 class QueueStateTest {
     private static final UUID NODE = new UUID(1, 1);
     private static final UUID OTHER = new UUID(-1, 1);

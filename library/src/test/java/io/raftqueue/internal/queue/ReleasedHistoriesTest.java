@@ -11,6 +11,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.zip.CRC32;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * reapplied next to members that still run it. The checksums were recorded with that release. When this test fails, fix
  * the code, not the checksums: any change in behaviour needs a new level.
  */
+@Tag("deterministic")
 class ReleasedHistoriesTest {
     private static final UUID[] NODES = {new UUID(1, 1), new UUID(2, 1), new UUID(-3, 1)};
 

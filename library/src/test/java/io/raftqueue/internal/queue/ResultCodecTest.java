@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A run of results takes a few bytes, and little more memory until its elements are accessed. */
+@Tag("deterministic")
 class ResultCodecTest {
     private static final int MAX_RESULTS = CommandCodec.MAX_COMMANDS;
 

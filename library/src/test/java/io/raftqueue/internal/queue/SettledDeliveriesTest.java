@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Acks can be retried for 20 minutes, at a thousand per second and more, in bounded memory. */
+@Tag("deterministic")
 class SettledDeliveriesTest {
     private static final long MEMORY = 64 << 20;
     private static final long TWENTY_MINUTES = 1_200_000;

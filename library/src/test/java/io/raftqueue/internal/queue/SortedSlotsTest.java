@@ -8,11 +8,13 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Ranks speed up the search, and never change its result. */
+@Tag("deterministic")
 class SortedSlotsTest {
     private long[] keys;
     private int adding;

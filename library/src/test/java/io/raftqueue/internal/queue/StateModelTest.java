@@ -33,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * second state is restored from its own snapshot after every step and must never diverge. Use -Dseed=N to run a single
  * seed.
  */
+@Tag("deterministic")
 class StateModelTest {
     private static final int MAX_QUEUES = 4;
     private static final int STEPS = 300;
@@ -46,8 +47,8 @@ class StateModelTest {
     private static final int JOBS_SEEDS = Integer.getInteger("seeds.jobs", 6 + SEEDS / 4);
 
     private static long[] allSeeds(int withJobs) {
-        return LongStream.concat(
-                        LongStream.range(0, SEEDS), LongStream.range(FIRST_JOBS_SEED, FIRST_JOBS_SEED + withJobs))
+        long first = FIRST_JOBS_SEED + Long.getLong("simulation.seed", 0);
+        return LongStream.concat(LongStream.range(0, SEEDS), LongStream.range(first, first + withJobs))
                 .toArray();
     }
 

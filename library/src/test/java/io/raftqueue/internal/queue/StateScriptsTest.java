@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Runs the queue's rules as scripts: each line in {@code scripts/*.txt} is an operation and its expected result. */
+@Tag("deterministic")
 class StateScriptsTest {
     private static final String ARROW = "=>";
 

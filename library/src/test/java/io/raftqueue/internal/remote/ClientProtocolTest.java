@@ -18,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The golden bytes of the client protocol. Released clients and servers depend on them. */
+@Tag("deterministic")
 class ClientProtocolTest {
     private static final UUID CLUSTER = new UUID(1, 2);
     private static final String CLUSTER_HEX = "01 0000000000000001 0000000000000002";

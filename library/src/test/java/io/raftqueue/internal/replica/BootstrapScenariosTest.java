@@ -7,11 +7,13 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Result;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A cluster is bootstrapped only once, even if its initial members lose their data. */
+@Tag("deterministic")
 class BootstrapScenariosTest {
     /**
      * The cluster has grown enough to survive without its initial members. They lose their directories and restart with

@@ -20,6 +20,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * a caller for long. Members get no ticks here: they run when input arrives or {@link ReplicaCore#idleNanos} has
  * elapsed. Time is simulated.
  */
+@Tag("deterministic")
 class BusyLeaderScenariosTest {
     private static final long STEP = MILLI / 10;
     private static final long ONE_WAY = 5 * STEP;

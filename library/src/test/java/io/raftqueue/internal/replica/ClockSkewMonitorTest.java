@@ -13,9 +13,11 @@ import io.raftqueue.internal.replica.status.ClockSkewMonitor;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** node01 timestamps messages with its clock, and node02 compares the timestamps with its own. */
+@Tag("deterministic")
 class ClockSkewMonitorTest {
     private static final long WALL_MILLIS = 1_700_000_000_000L;
 

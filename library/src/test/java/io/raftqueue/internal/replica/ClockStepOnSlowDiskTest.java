@@ -7,11 +7,13 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A single node stalls for 600 ms on each of many consecutive fsyncs. It must still detect a step of its wall clock.
  */
+@Tag("deterministic")
 class ClockStepOnSlowDiskTest {
     private final NodeScenario scenario = new NodeScenario(1);
     private final SimulatedMember node = scenario.leader();

@@ -21,10 +21,12 @@ import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Tests bootstrapping and joining a cluster, including failures partway through. */
+@Tag("deterministic")
 class ClusterIdentityTest {
     private final IsolatedCore node = new IsolatedCore();
 

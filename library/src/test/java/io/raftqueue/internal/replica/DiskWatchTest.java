@@ -10,8 +10,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class DiskWatchTest {
     private static final long HALF_A_SECOND = Duration.ofMillis(500).toNanos();
 

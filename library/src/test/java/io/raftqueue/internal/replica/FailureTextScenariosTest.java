@@ -14,9 +14,11 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One nack gives several messages the same error text, which is stored once and can be read for each of them. */
+@Tag("deterministic")
 class FailureTextScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3);
 

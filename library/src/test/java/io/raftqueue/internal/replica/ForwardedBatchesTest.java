@@ -20,9 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The leader appends each forwarded batch exactly once, in the sender's order. */
+@Tag("deterministic")
 class ForwardedBatchesTest {
     private static final UUID A = new UUID(0, 1);
     private static final UUID B = new UUID(0, 2);

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs seeded whole-node schedules like {@link LeaseSimulationTest}, with {@link JobWorkers}.
  * {@code -Dsimulation.job.schedules=} sets the number of schedules and {@code -Dsimulation.seed=} the first seed.
  */
+@Tag("deterministic")
 class JobSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.job.schedules", 25);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);

@@ -7,12 +7,14 @@ import io.raftqueue.internal.queue.Command;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Backups were restored and a surviving member starts later. Only the survivor has the writes acknowledged since the
  * backups.
  */
+@Tag("deterministic")
 class LateSurvivorScenariosTest {
     /** The others have compacted the entries that would conflict with the survivor's, so they send a snapshot. */
     @Test

@@ -9,9 +9,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests full disks in a running cluster: the leader must have free space. */
+@Tag("deterministic")
 class LeaderDiskSpaceScenariosTest {
     private static final int BIG = 100 << 10;
 

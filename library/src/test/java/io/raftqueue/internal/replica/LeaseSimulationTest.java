@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -9,6 +10,7 @@ import org.junit.jupiter.api.Test;
  * holding them. {@code -Dsimulation.lease.schedules=} sets the number of schedules and {@code -Dsimulation.seed=} the
  * first seed.
  */
+@Tag("deterministic")
 class LeaseSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.lease.schedules", 60);
     private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);

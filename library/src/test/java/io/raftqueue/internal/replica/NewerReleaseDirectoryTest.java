@@ -8,9 +8,11 @@ import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** After a downgrade from a newer format, the node reports the incompatibility and leaves the data unchanged. */
+@Tag("deterministic")
 class NewerReleaseDirectoryTest {
     private static final byte[] NEWER = {(byte) (CommandCodec.LEVEL + 1), 1, 1};
 

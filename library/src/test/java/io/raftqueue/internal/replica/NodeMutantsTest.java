@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs whole nodes with one fix disabled. Each mutant must be detected, either by a campaign check within
- * {@code -Dmutants.nodes.schedules=} schedules starting at {@code -Dsimulation.seed=}, or by a consensus scenario. A
+ * {@code -Dmutants.nodes.schedules=} schedules starting at {@code -Dmutants.nodes.seed=}, or by a consensus scenario. A
  * member that stops itself on a broken internal invariant is reported but does not count as detection.
  */
 @Tag("campaign")
@@ -18,7 +18,7 @@ class NodeMutantsTest {
     /** The schedule limit for mutants that no scenario detects. */
     private static final int SCHEDULES_WITHOUT_SCENARIO = 2_000;
 
-    private static final long FIRST_SEED = Long.getLong("simulation.seed", 1);
+    private static final long FIRST_SEED = Long.getLong("mutants.nodes.seed", 1);
 
     static List<NodeMutant> mutants() {
         return NodeMutant.all();

@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  * and five voters, {@code -Dsimulation.seed=} the first seed and {@code -Dsimulation.threads=} the parallelism.
  * {@code -Dsimulation.nodes.replay=} prints the trace of one seed.
  */
+@Tag("deterministic")
 class NodeSimulationTest {
     private static final int SCHEDULES = Integer.getInteger("simulation.nodes.schedules", 200);
     private static final int FIVE_NODE_SCHEDULES =

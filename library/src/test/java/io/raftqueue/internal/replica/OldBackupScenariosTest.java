@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A member's disk was replaced after its backup was taken, so the cluster no longer counts the old directory's vote.
  */
+@Tag("deterministic")
 class OldBackupScenariosTest {
     @Test
     void survivorReportsThatRestoredPeerHasNoVote() {

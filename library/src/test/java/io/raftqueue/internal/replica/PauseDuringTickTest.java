@@ -7,10 +7,12 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pause may start after the Raft thread has sampled the clocks and before the tick that uses the sample. */
+@Tag("deterministic")
 class PauseDuringTickTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

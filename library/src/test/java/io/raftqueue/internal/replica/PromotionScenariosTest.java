@@ -8,9 +8,11 @@ import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the promotion of learners to voters. */
+@Tag("deterministic")
 class PromotionScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3);
 

@@ -14,11 +14,13 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The log retains a returned message across snapshots, reclamation and restarts for exactly as long as it is queued.
  */
+@Tag("deterministic")
 class PutBackScenariosTest {
     private static final int BIG = 200 << 10;
 

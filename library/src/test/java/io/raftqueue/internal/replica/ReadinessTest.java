@@ -20,9 +20,11 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerMessage.HelloResponse;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A rolling restart relies on readiness to decide when to stop the next member. */
+@Tag("deterministic")
 class ReadinessTest {
     private final IsolatedCore node = new IsolatedCore();
 

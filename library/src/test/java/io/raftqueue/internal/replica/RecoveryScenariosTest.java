@@ -10,9 +10,11 @@ import io.raftqueue.internal.queue.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The majority is lost permanently and one member continues alone, through {@link DataDirectory#beginGeneration}. */
+@Tag("deterministic")
 class RecoveryScenariosTest {
     private static final int SENT = 40;
 

@@ -18,12 +18,14 @@ import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Join and remove requests must report their true outcome and cause little traffic. */
+@Tag("deterministic")
 class RemovalScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3);
 

@@ -6,9 +6,11 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** After a restore, message IDs jump far ahead exactly once, and not again at a later election. */
+@Tag("deterministic")
 class RestoreMarkerScenariosTest {
     private final NodeScenario scenario = new NodeScenario(3, 0);
 

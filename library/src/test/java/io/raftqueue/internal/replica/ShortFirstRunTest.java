@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.log.ClockCheckpoint;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * An application may start a node, send a delayed message and exit between two ticks. Without a clock checkpoint, the
  * downtime would not count toward the delay.
  */
+@Tag("deterministic")
 class ShortFirstRunTest {
     @Test
     void clockCheckpointIsWrittenOnClose() {

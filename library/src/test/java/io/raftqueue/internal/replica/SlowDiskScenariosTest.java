@@ -6,9 +6,11 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.internal.queue.Result;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests a disk that hangs in fsync. A leader need not wait for it if the other members form a majority. */
+@Tag("deterministic")
 class SlowDiskScenariosTest {
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 

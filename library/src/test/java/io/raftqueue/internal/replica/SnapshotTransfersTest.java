@@ -17,9 +17,11 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests, on one thread, how the sender throttles a snapshot transfer and when either side aborts it. */
+@Tag("deterministic")
 class SnapshotTransfersTest {
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
     private static final Member LAGGING = new Member("node02", new UUID(0, 2), "localhost:2", "", false);

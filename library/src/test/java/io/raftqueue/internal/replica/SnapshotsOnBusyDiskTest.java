@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An operator requests two snapshots while the disk thread is busy with a long task. */
+@Tag("deterministic")
 class SnapshotsOnBusyDiskTest {
     private final NodeScenario scenario = new NodeScenario(1);
 

@@ -11,6 +11,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Stalls the whole cluster at each point that one member's Raft thread passes while committing a send, one point per
  * run. Wherever the stall starts, it counts exactly once toward delays and TTLs, and not at all toward leases.
  */
+@Tag("deterministic")
 class StallAtEveryStepTest {
     private static final int STALL_SECONDS = 60;
 

@@ -11,12 +11,14 @@ import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A single voter remains leader after a stall. Commands forwarded by a learner must then follow the new no-op, like its
  * own.
  */
+@Tag("deterministic")
 class StalledSingleVoterTest {
     private static boolean isResponse(PeerMessage message) {
         return message instanceof PeerMessage.Consensus c

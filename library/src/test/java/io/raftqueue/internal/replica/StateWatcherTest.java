@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what other threads see of the queues while the state is replaced, for example by an installed snapshot. */
+@Tag("deterministic")
 class StateWatcherTest {
     private static final List<String> QUEUES = List.of("a", "b", "c");
 

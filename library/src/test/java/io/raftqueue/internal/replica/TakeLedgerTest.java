@@ -6,9 +6,11 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.Result;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever the ledger has missed, it never calls a genuine message forged. */
+@Tag("deterministic")
 class TakeLedgerTest {
     private boolean stored = true;
     private final TakeLedger ledger =

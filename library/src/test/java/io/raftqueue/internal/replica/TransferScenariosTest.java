@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests multi-chunk snapshot transfers to a lagging member, and failures during them. */
+@Tag("deterministic")
 class TransferScenariosTest {
     private static final int BIG = 400 << 10;
 

@@ -24,9 +24,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests commands that a member may be unable to decode. Each command uses its own queue name as a label. */
+@Tag("deterministic")
 class VersionGateTest {
     private static final MessageBody BODY = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
 

@@ -7,12 +7,14 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The last entry of an idle cluster is old, so a member that has just received it does not know the current time yet.
  */
+@Tag("deterministic")
 class WallClockAfterCatchUpTest {
     /**
      * @param steps how long the member runs after catching up; a heartbeat arrives every 20 steps

@@ -7,10 +7,12 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.runtime.ReplicasFixture;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A power cut loses unsynced writes. The first clock checkpoint, and any that corrects it, must survive one. */
+@Tag("deterministic")
 class WallClockPowerCutTest {
     private static void send(NodeScenario scenario, long delayMillis, long ttlMillis) {
         var sending = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delayMillis, ttlMillis);

@@ -10,11 +10,13 @@ import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests durations across full cluster restarts while the wall clocks keep running. */
+@Tag("deterministic")
 class WallClockScenariosTest {
     private static MessageBody body(String key) {
         return new MessageBody(new byte[10], "text/plain", Map.of(), 0, key);

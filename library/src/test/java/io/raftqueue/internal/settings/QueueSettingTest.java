@@ -13,9 +13,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fails if a setting is added to the state machine or the API but not everywhere else. */
+@Tag("deterministic")
 class QueueSettingTest {
     /** Settings in which no value is the default. */
     private static final QueueSettings NON_DEFAULTS = SettingValues.toPublic(

@@ -7,10 +7,12 @@ import io.raftqueue.simulation.TestAuthority;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("deterministic")
 class ExpiryWarningTest {
     /** cert-manager renews a certificate when a third of its lifetime is left. */
     @ParameterizedTest

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftqueue.simulation.TestAuthority;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which member identities the names in a certificate grant. */
+@Tag("deterministic")
 class MemberTrustTest {
     private static final TestAuthority SHOP = new TestAuthority("shop");
 

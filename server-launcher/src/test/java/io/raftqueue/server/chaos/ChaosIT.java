@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * {@code -Dchaos.minutes=60 -Dchaos.seed=7 -Dchaos.nodes=5 -Dit.test=ChaosIT} for a long run. Follow the progress in
  * {@code chaos.log}.
  */
-@Tag("campaign")
+@Tag("gate")
 class ChaosIT {
     @Test
     void nothingIsLostDuplicatedReorderedOrWronglyEmpty() throws Exception {

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.server.chaos.DeliveryChecker.Delivery;
 import io.raftqueue.server.chaos.DeliveryChecker.Settlement;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** In these tests, leases last ten time units and a message is delivered at most three times. */
+@Tag("deterministic")
 class DeliveryCheckerTest {
     private final DeliveryChecker checker = new DeliveryChecker(3);
 

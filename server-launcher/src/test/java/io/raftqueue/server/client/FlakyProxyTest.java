@@ -78,7 +78,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void sendIsStoredOnceWithShortDeduplicationWindow() {
         queue.configure(settings -> settings.deduplicationWindow(Duration.ofSeconds(1)));
         injectFaults(sending(), request -> {
@@ -245,7 +245,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void failedExtensionIsRetried(@TempDir Path directory) {
         queue.send("a");
         Path extended = directory.resolve("extended");
@@ -350,7 +350,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
 
     /** Users press Ctrl-C when the command hangs, which is exactly when a batch has an unknown outcome. */
     @Test
-    @Tag("slow")
+    @Tag("gate")
     void signalDoesNotHideUnknownOutcome() throws IOException {
         var command = new CompletableFuture<Process>();
         Fault signals = request -> {

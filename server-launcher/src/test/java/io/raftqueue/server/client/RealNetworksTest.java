@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the commands over slow links, through proxies with default limits, and beside a frozen server. */
-@Tag("slow")
+@Tag("gate")
 class RealNetworksTest extends ProxiedNodeFixture {
     @TempDir
     Path directory;

@@ -3,12 +3,14 @@ package io.raftqueue.internal.http.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which errors count as the same. */
+@Tag("deterministic")
 class ErrorPatternTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

@@ -36,7 +36,7 @@ import software.amazon.awssdk.services.sqs.model.SendMessageBatchRequestEntry;
 import software.amazon.awssdk.services.sqs.model.SendMessageResponse;
 
 /** Amazon's SDK for Java through a follower. The SDK itself verifies every MD5. */
-@Tag("slow")
+@Tag("gate")
 class SqsSdkTest {
     private static final String INVALID = "InvalidParameterValue";
 

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -14,6 +15,7 @@ import org.slf4j.LoggerFactory;
  * Simulates callers on one thread, with events in random order. A failure reports its seed; reproduce it with
  * {@code -Dcallers.seed=7 -Dcallers.seeds=1}.
  */
+@Tag("deterministic")
 class CallersModelTest {
     private static final int FIRST = Integer.getInteger("callers.seed", 1);
     private static final int SEEDS = Integer.getInteger("callers.seeds", 300);

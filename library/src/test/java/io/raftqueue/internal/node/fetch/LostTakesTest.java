@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two callers each have a committed take in flight. Neither may be told that nothing was removed if it is lost. */
+@Tag("deterministic")
 class LostTakesTest {
     private final ManualTimer timer = new ManualTimer(0);
     private final SteppedReplica replica = new SteppedReplica(() -> timer.now);

@@ -7,10 +7,12 @@ import io.raftqueue.internal.node.worker.SimulatedQueue.Leased;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a worker extends its leases before they expire. Time is simulated, so no stall can delay it. */
+@Tag("deterministic")
 class LeaseExtensionTest {
     private static final int HANDLERS = 10;
 

@@ -10,12 +10,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how much a worker leases, and when. Time is simulated, so rates do not depend on the machine. */
+@Tag("deterministic")
 class PrefetchTest {
     private static final WorkerOptions EIGHT = WorkerOptions.of(8);
     private static final Duration QUICK = Duration.ofNanos(20_000);

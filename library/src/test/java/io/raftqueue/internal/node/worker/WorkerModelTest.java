@@ -9,6 +9,7 @@ import io.raftqueue.internal.node.worker.SimulatedWorker.Executing;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
  * {@link SimulatedWorker} checks each effect. A failure reports its seed; reproduce it with
  * {@code -Dworker.seed=7 -Dworker.seeds=1}.
  */
+@Tag("deterministic")
 class WorkerModelTest {
     private static final int FIRST = Integer.getInteger("worker.seed", 1);
     private static final int SEEDS = Integer.getInteger("worker.seeds", 500);

@@ -11,8 +11,10 @@ import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class BodyCacheTest {
     private static final long BODY_QUEUE = 7;
     private static final int BODY_BYTES = 400_000;

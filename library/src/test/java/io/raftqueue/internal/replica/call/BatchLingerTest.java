@@ -2,8 +2,10 @@ package io.raftqueue.internal.replica.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class BatchLingerTest {
     private static final long MILLI = 1_000_000;
 

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node with 600,000 bytes of heap has capacity for 1,000 individually tracked messages and 500 dead letters. */
+@Tag("deterministic")
 class HeapCapacityTest {
     private static final MessageBody PLAIN = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
     private static final MessageBody GROUPED =

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests reads that wait for all previously acknowledged writes. */
+@Tag("deterministic")
 class LinearizableReadsTest {
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how calls fail at their deadline, and the limits on waiting calls. */
+@Tag("deterministic")
 class OpenCallsTest {
     private static final long DEADLINE = 1_000_000_000L;
 

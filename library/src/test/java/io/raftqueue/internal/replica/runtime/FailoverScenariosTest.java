@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests in-flight calls when nodes crash, fail or are closed. */
 @Timeout(180)
-@Tag("slow")
+@Tag("gate")
 class FailoverScenariosTest {
     @TempDir
     Path directory;

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.queue.QueueState;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How often the replicated state is hashed. */
+@Tag("deterministic")
 class StateHashesTest {
     private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
 

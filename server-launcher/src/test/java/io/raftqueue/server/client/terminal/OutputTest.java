@@ -3,8 +3,10 @@ package io.raftqueue.server.client.terminal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("deterministic")
 class OutputTest {
     @Test
     void columnsAreAsWideAsTheirWidestCell() {
