@@ -1,4 +1,4 @@
-# Everything that a change has to pass. The release and nightly workflows call it too.
+# The gate, which every change has to pass. The release workflow calls it too, and the nightly one runs other parts with it.
 name: CI
 on:
   push:
@@ -6,8 +6,12 @@ on:
   pull_request:
   workflow_call:
     inputs:
-      parts:
-        description: Parts of .ci/run; all if empty.
+      part:
+        description: A part of .ci/run; the gate if empty.
+        type: string
+        default: ""
+      seed:
+        description: The first seed of the parts outside the gate; a fresh one if empty.
         type: string
         default: ""
 
@@ -15,25 +19,52 @@ permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.workflow }}-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.part }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     container:
       image: debian:12
-      # The tests create network namespaces and loop devices.
-      options: --privileged
+      # The tests create network namespaces and loop devices, and leave killed processes for init to reap.
+      options: --privileged --init
+      volumes:
+        - /dev:/dev
+    env:
+      PART: ${{ inputs.part || 'gate' }}
+      SEED: ${{ inputs.seed }}
     steps:
-      - name: Install git
-        run: apt-get update -q && apt-get install -q -y --no-install-recommends ca-certificates git
+      # .ci/run installs everything else, with apt, micromamba and npm.
+      - name: Install Git, the JDK and Maven
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends bzip2 ca-certificates curl git maven openjdk-17-jdk-headless
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # earlier releases are built from the history
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          # The last one is the default.
+          java-version: |
+            25
+            17
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          generate-run-shell: false
       - name: Build and test
-        run: .ci/run $PARTS
-        env:
-          PARTS: ${{ inputs.parts }}
+        run: NEWEST_JAVA_HOME=$JAVA_HOME_25_X64 .ci/run "$PART"
+      - name: Keep logs, reports and histories
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ci-${{ env.PART }}-${{ github.run_attempt }}
+          path: target/ci
