@@ -82,6 +82,8 @@
               <includes>
                 <include>io/raftqueue/simulation/**</include>
                 <include>io/raftqueue/pages/**</include>
+                <include>io/raftqueue/released/PublicApi*</include>
+                <include>io/raftqueue/released/RecordedResponses*</include>
                 <include>io/raftqueue/benchmark/Load*</include>
                 <include>io/raftqueue/benchmark/InterleavedComparison*</include>
                 <include>META-INF/services/**</include>

@@ -6,6 +6,7 @@ import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -21,17 +22,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes the public API, one line for each type, constructor, method and field with its erased types, and for each
- * method that an implementation of an interface must provide.
+ * Describes the public API, one line for each type, constructor, method and field with its erased types, for each
+ * method that an implementation of an interface must provide, and for the components of each record.
  *
- * <p>{@link #main} records a release: {@code java -cp TEST-CLASSES io.raftqueue.released.PublicApi queue.jar >
+ * <p>{@link #main} records a release: {@code java -cp TEST-CLASSES io.raftqueue.released.PublicApi JAR DEPENDENCY... >
  * library/src/test/resources/released/COMMIT-api.txt}
  */
-final class PublicApi {
+public final class PublicApi {
     private static final Pattern DOCUMENTED =
-            Pattern.compile("io/raftqueue/((codec|http|jmx|testing)/)?[A-Z][^/]*\\.class");
+            Pattern.compile("io/raftqueue/((codec|http|jmx|spring|testing)/)?[A-Z][^/]*\\.class");
 
     private static final Set<String> OBJECT_METHODS = Set.of("equals", "hashCode", "toString");
+
+    private static final String ABSTRACT_METHOD = " is implemented with ";
+
+    private static final String COMPONENTS = " has the components ";
 
     private PublicApi() {}
 
@@ -45,8 +50,40 @@ final class PublicApi {
         }
     }
 
+    /** Returns the API of the module that contains the class. */
+    public static SortedSet<String> ofModule(Class<?> member)
+            throws IOException, URISyntaxException, ClassNotFoundException {
+        URL classes = member.getProtectionDomain().getCodeSource().getLocation();
+        return of(member.getClassLoader(), namesIn(Path.of(classes.toURI())));
+    }
+
+    /** Returns the released types and members that no longer exist. */
+    public static SortedSet<String> missing(List<String> released, Set<String> current) {
+        return released.stream()
+                .filter(line -> !line.contains(ABSTRACT_METHOD) && !line.contains(COMPONENTS))
+                .filter(line -> !current.contains(line))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the methods that an implementation of a released interface lacks. Applications implement no MXBean. */
+    public static List<String> newAbstractMethods(List<String> released, Set<String> current) {
+        return current.stream()
+                .filter(line -> line.contains(ABSTRACT_METHOD) && !line.contains("MXBean"))
+                .filter(line ->
+                        released.contains(line.substring(0, line.indexOf(ABSTRACT_METHOD)) + " is an interface"))
+                .filter(line -> !released.contains(line))
+                .toList();
+    }
+
+    /** Returns the released records that a record pattern written for the release no longer matches. */
+    public static List<String> changedRecords(List<String> released, Set<String> current) {
+        return released.stream()
+                .filter(line -> line.contains(COMPONENTS) && !current.contains(line))
+                .toList();
+    }
+
     /** Returns the names of the classes in the public packages of a jar or class directory. */
-    static List<String> namesIn(Path classes) throws IOException {
+    private static List<String> namesIn(Path classes) throws IOException {
         if (Files.isDirectory(classes)) {
             try (Stream<Path> files = Files.walk(classes)) {
                 return names(files.map(file -> classes.relativize(file).toString()));
@@ -66,7 +103,7 @@ final class PublicApi {
                 .toList();
     }
 
-    static SortedSet<String> of(ClassLoader loader, List<String> names) throws ClassNotFoundException {
+    private static SortedSet<String> of(ClassLoader loader, List<String> names) throws ClassNotFoundException {
         SortedSet<String> lines = new TreeSet<>();
         for (String name : names) {
             Class<?> type = Class.forName(name, false, loader);
@@ -93,6 +130,13 @@ final class PublicApi {
         for (Class<?> supertype : type.getInterfaces()) {
             lines.add(typeName + " extends " + supertype.getName());
         }
+        if (type.isRecord()) {
+            lines.add(typeName
+                    + COMPONENTS
+                    + Arrays.stream(type.getRecordComponents())
+                            .map(component -> component.getGenericType().getTypeName() + " " + component.getName())
+                            .collect(Collectors.joining(", ", "(", ")")));
+        }
         for (Constructor<?> constructor : type.getConstructors()) {
             lines.add(
                     typeName + " new(" + types(constructor.getParameterTypes()) + ")" + checkedExceptions(constructor));
@@ -109,8 +153,10 @@ final class PublicApi {
                 lines.add(typeName + " " + (Modifier.isStatic(method.getModifiers()) ? "static " : "")
                         + signature(method));
             }
-            if (type.isInterface() && Modifier.isAbstract(method.getModifiers())) {
-                lines.add(typeName + " is implemented with " + signature(method));
+            if (method.getDefaultValue() != null) {
+                lines.add(typeName + " " + method.getName() + " defaults to \"" + method.getDefaultValue() + "\"");
+            } else if (type.isInterface() && Modifier.isAbstract(method.getModifiers())) {
+                lines.add(typeName + ABSTRACT_METHOD + signature(method));
             }
         }
     }

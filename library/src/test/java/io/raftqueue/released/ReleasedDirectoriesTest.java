@@ -14,6 +14,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -173,6 +174,30 @@ class ReleasedDirectoriesTest {
         }
         try (RaftNode node = start()) {
             assertStateOfTheThirdRelease(node);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"740f17c7-log", "740f17c7-snapshot"})
+    void theFourthRelease(String recorded) throws Exception {
+        try (RaftNode node = open(recorded)) {
+            assertResponses("740f17c7-directory-responses.jsonl", node);
+        }
+    }
+
+    @Test
+    void aBackupOfTheFourthRelease() throws Exception {
+        try (InputStream backup = resource("740f17c7.backup")) {
+            NodeDirectory.at(directory).restore(backup);
+        }
+        try (RaftNode node = start()) {
+            assertResponses("740f17c7-backup-responses.jsonl", node);
+        }
+    }
+
+    private static void assertResponses(String recorded, RaftNode node) throws Exception {
+        try (HttpAdapter http = HttpAdapter.builder(node).address("localhost:0").start()) {
+            RecordedResponses.assertSame(Path.of("src/test/resources/released", recorded), http.address());
         }
     }
 

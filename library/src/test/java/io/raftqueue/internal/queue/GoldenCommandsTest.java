@@ -29,9 +29,6 @@ class GoldenCommandsTest {
     private static final long MAY_2022 = 1_652_635_149_000L;
 
     private final GoldenBytes results = new GoldenBytes("/golden/results-v1.txt");
-    /** The newest released level, to which nothing may be added. */
-    private static final int RELEASED_LEVEL = 6;
-
     private final GoldenBytes messages = new GoldenBytes("/golden/messages-v1.txt");
 
     @Test
@@ -265,18 +262,6 @@ class GoldenCommandsTest {
                         .flatMap(bytes -> ResultCodec.decode(bytes).stream())
                         .map(Object::getClass))
                 .contains(Result.class.getPermittedSubclasses());
-    }
-
-    /**
-     * A release reads only what its levels contained when it shipped, and stops on anything else. Anything new
-     * therefore belongs to an unreleased level.
-     */
-    @Test
-    void releasedLevelsAreFrozen() {
-        assertThat(Stream.of(CommandTag.values()).map(tag -> tag.level).filter(level -> level <= RELEASED_LEVEL))
-                .hasSize(24);
-        assertThat(Stream.of(Setting.values()).map(Setting::level).filter(level -> level <= RELEASED_LEVEL))
-                .hasSize(11);
     }
 
     /** Returns all command types. */

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,7 +31,8 @@ class ReleasedHistoriesTest {
     /**
      * @param level the release's newest level; the first batches use level 1 if the seed is odd
      * @param size the size of the largest takes and sends
-     * @param checksums a checksum of all results, and one of the state
+     * @param checksums a checksum of all results, and one of the final state. From level 7 on, the first also covers
+     *     the bytes of the commands and of earlier snapshots
      */
     @ParameterizedTest
     @CsvSource({
@@ -53,9 +58,31 @@ class ReleasedHistoriesTest {
         "6, 12, 60, d08f6be1-c43ced1f",
         "6, 21, 4000, 415aaf7e-91810378",
         "6, 22, 4000, 89f20cc5-072e9125",
+        "7, 1, 5, 55413a94-a6da0d9b",
+        "7, 2, 5, e7b69ad7-b7209889",
+        "7, 3, 5, d340ea8d-314cb855",
+        "7, 4, 5, 897890b9-f9580ed5",
+        "7, 5, 5, a203dfdf-5d20de93",
+        "7, 6, 5, 0b8a49fa-4e8be54e",
+        "7, 11, 60, 9cf63560-c5417ce3",
+        "7, 12, 60, 7bd96b84-2a1010a7",
+        "7, 13, 60, bf1713f4-d494643f",
+        "7, 14, 60, a5fae885-c06dea13",
+        "7, 21, 4000, 133019dc-62f2527a",
+        "7, 22, 4000, d518e3a1-bc7667d7",
     })
     void replayMatchesTheRelease(int level, long seed, int size, String checksums) {
         assertThat(new History(level, seed, size).run()).isEqualTo(checksums);
+    }
+
+    @Test
+    void historiesContainEveryCommandOfLevel7() {
+        var history = new History(7, 2, 5);
+        history.run();
+        assertThat(history.tags)
+                .containsAll(Stream.of(CommandTag.values())
+                        .filter(tag -> tag.level == 7)
+                        .toList());
     }
 
     /** Has its own command generator, because those of other tests change with the newest rules. */
@@ -68,6 +95,7 @@ class ReleasedHistoriesTest {
         private final long[] epochs = {1, 1, 1};
         private final ArrayDeque<Result.Leased> leased = new ArrayDeque<>();
         private final ArrayDeque<Result.Taken> taken = new ArrayDeque<>();
+        private final Set<CommandTag> tags = EnumSet.noneOf(CommandTag.class);
         private int level;
         private long time;
 
@@ -88,7 +116,12 @@ class ReleasedHistoriesTest {
                 long serial = state.lastSerial(NODES[member], epochs[member]) + 1;
                 List<Command> commands = new ArrayList<>();
                 for (int i = random.nextInt(4); i >= 0; i--) {
-                    commands.add(level == 1 ? level1Command() : anyCommand());
+                    commands.add(level == 1 ? level1Command() : level < 7 ? anyCommand() : level7Command());
+                }
+                commands.forEach(command -> tags.add(command.tag()));
+                if (level >= 7 && random.nextInt(200) == 0) {
+                    long outage = random.nextInt(60_000);
+                    state.advanceWallClock(state.wallClockOffset() + outage);
                 }
                 byte[] bytes =
                         CommandCodec.encode(new CommandBatch(level, NODES[member], epochs[member], serial, commands));
@@ -96,6 +129,11 @@ class ReleasedHistoriesTest {
                 List<Result> results = ((Outcome.Applied) outcome).results();
                 results.forEach(this::remember);
                 resultsChecksum.update(ResultCodec.encode(results));
+                if (newest >= 7) {
+                    // The last snapshot alone would miss state that is gone by then.
+                    resultsChecksum.update(bytes);
+                    resultsChecksum.update(index % 50 == 0 ? state.snapshot() : new byte[0]);
+                }
             }
             CRC32 all = new CRC32();
             all.update(state.snapshot());
@@ -103,7 +141,9 @@ class ReleasedHistoriesTest {
         }
 
         private void remember(Result result) {
-            if (result instanceof Result.Leased subset && subset.count() > 0) {
+            if (result instanceof Result.Runs runs) {
+                runs.parts().forEach(this::remember);
+            } else if (result instanceof Result.Leased subset && subset.count() > 0) {
                 leased.add(subset);
             } else if (result instanceof Result.Taken subset && subset.count() > 0) {
                 taken.add(subset);
@@ -155,6 +195,142 @@ class ReleasedHistoriesTest {
             };
         }
 
+        private Command level7Command() {
+            String queue = queue();
+            return switch (random.nextInt(40)) {
+                case 0, 1, 2, 3, 4, 5 -> sendWithMode(queue);
+                case 6 -> new SendingCommand.SendMany(queue, List.of(targeted(queue), targeted(queue())));
+                case 7 -> new SendingCommand.Cancel(queue, name());
+                case 8, 9, 10, 11 ->
+                    new DeliveryCommand.Lease(
+                            queue,
+                            1 + random.nextInt(size),
+                            random.nextInt(3) * 9L * size,
+                            random.nextInt(8) == 0 ? DeliveryCommand.Lease.INSTANT : random.nextInt(3) * 2_000L,
+                            7,
+                            random.nextBoolean() ? "c" + random.nextInt(3) : null,
+                            random.nextBoolean(),
+                            random.nextInt(2) * time);
+                case 12, 13 -> new Command.Take(queue, 1 + random.nextInt(size), 0, true);
+                case 14 -> new DeliveryCommand.MakeReady(queue, idIn(queue, StoredState.DELAYED, StoredState.LEASED));
+                case 15 ->
+                    new DeliveryCommand.RequeueEdited(
+                            queue, idIn(queue, StoredState.FAILED, StoredState.REJECTED), message(null));
+                case 16, 17 -> settingsWithOptions(queue);
+                case 18, 19 -> moveDeadLetters();
+                case 20, 21, 22 -> settleWithOptions();
+                default -> anyCommand();
+            };
+        }
+
+        private String name() {
+            return "n" + random.nextInt(6);
+        }
+
+        private long idIn(String queue, StoredState first, StoredState second) {
+            List<StoredMessage> found = state.messages(queue, EnumSet.of(first, second), 0, 5);
+            return found.isEmpty() ? 1 : found.get(random.nextInt(found.size())).id();
+        }
+
+        private Command sendWithMode(String queue) {
+            boolean retried = random.nextInt(4) == 0;
+            List<SendingCommand.OutgoingMessage> all = new ArrayList<>();
+            for (int i = random.nextInt(Math.min(size, 20)); i >= 0; i--) {
+                all.add(retried ? sending(null) : scheduled());
+            }
+            return new SendingCommand.SendEach(
+                    queue,
+                    all,
+                    new SendingCommand.SendMode(
+                            random.nextInt(4) == 0, random.nextBoolean(), retried ? "r" + random.nextInt(9) : null));
+        }
+
+        private SendingCommand.TargetedSend targeted(String queue) {
+            return new SendingCommand.TargetedSend(queue, scheduled());
+        }
+
+        private SendingCommand.OutgoingMessage scheduled() {
+            int priority = random.nextInt(2) * random.nextInt(10);
+            Scheduling.OnName onName = List.of(
+                            Scheduling.OnName.UNNAMED, Scheduling.OnName.REPLACE, Scheduling.OnName.KEEP)
+                    .get(random.nextInt(3));
+            Map<String, String> headers = new TreeMap<>();
+            if (priority > 0) {
+                headers.put(":priority", Integer.toString(priority));
+            }
+            if (onName != Scheduling.OnName.UNNAMED) {
+                headers.put(":name", name());
+            }
+            long delay = random.nextInt(4) / 3 * 2_000L - 1;
+            return new SendingCommand.OutgoingMessage(
+                    message(random.nextInt(5) == 0 ? "k" + random.nextInt(90 * size) : null)
+                            .withHeaders(headers),
+                    delay,
+                    random.nextInt(4) / 3 * 5_000L - 1,
+                    new Scheduling(priority, onName, delay > 0 && random.nextBoolean()));
+        }
+
+        private Command settingsWithOptions(String queue) {
+            if (random.nextInt(6) == 0) {
+                return new Command.Configure(
+                        queue,
+                        Map.of(Setting.FIFO, 1L),
+                        new ConfigureOptions(ConfigureOptions.Precondition.ABSENT, null, Map.of(), Set.of(), time));
+            }
+            return new Command.Configure(
+                    queue,
+                    Map.of(
+                            Setting.MAX_LEASED,
+                            random.nextInt(3) * 2L * size,
+                            Setting.RATE_MESSAGES,
+                            random.nextInt(3) / 2 * 2L * size,
+                            Setting.RATE_PERIOD,
+                            500L + random.nextInt(2_000),
+                            Setting.MAX_MESSAGE_BYTES,
+                            random.nextInt(6) / 5 * 10L,
+                            Setting.MAX_DELIVERIES,
+                            random.nextLong(3)),
+                    new ConfigureOptions(
+                            random.nextBoolean()
+                                    ? ConfigureOptions.Precondition.NONE
+                                    : ConfigureOptions.Precondition.EXISTS,
+                            random.nextInt(4) == 0 ? "" : random.nextInt(4) == 0 ? null : queue(),
+                            Map.of("l" + random.nextInt(4), "v" + random.nextInt(4)),
+                            Set.of("l" + random.nextInt(4)),
+                            time));
+        }
+
+        private Command moveDeadLetters() {
+            MoveDeadLetters.Candidates found = state.findMovableDeadLetters("", size);
+            if (found == null) {
+                return settle();
+            }
+            return found.command(found.messages().stream()
+                    .map(dead -> found.prepare(dead, message(null), "broken"))
+                    .toList());
+        }
+
+        private Command settleWithOptions() {
+            if (leased.isEmpty()) {
+                return new DeliveryCommand.PassTime("q0");
+            }
+            Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
+            String queue = queueOf(run.queueUid(), "q0");
+            var delivery = new DeliveryCommand.Delivery(run.firstId(), run.entry());
+            return random.nextBoolean()
+                    ? new DeliveryCommand.Extend(
+                            queue, run.queueUid(), List.of(delivery), random.nextInt(3) * 1_500L, true)
+                    : new SendingCommand.AckAndSend(queue, run.queueUid(), delivery, List.of(targeted(queue())));
+        }
+
+        private String queueOf(long uid, String ifDeleted) {
+            return state.allStats().stream()
+                    .filter(item -> item.uid() == uid)
+                    .findFirst()
+                    .map(ReplicatedQueueStats::name)
+                    .orElse(ifDeleted);
+        }
+
         private Command settings(String queue) {
             return new Command.Configure(
                     queue,
@@ -178,11 +354,7 @@ class ReleasedHistoriesTest {
                 return new DeliveryCommand.PassTime("q0");
             }
             Result.Leased run = List.copyOf(leased).get(random.nextInt(leased.size()));
-            String queue = state.allStats().stream()
-                    .filter(item -> item.uid() == run.queueUid())
-                    .findFirst()
-                    .map(ReplicatedQueueStats::name)
-                    .orElse("q0");
+            String queue = queueOf(run.queueUid(), "q0");
             List<DeliveryCommand.Delivery> subset = new ArrayList<>();
             for (int i = random.nextInt(3);
                     i < run.count() && subset.size() < DeliveryCommand.MAX_DELIVERIES;
@@ -219,11 +391,7 @@ class ReleasedHistoriesTest {
             if (run == null) {
                 return new Command.Take(queue, 1);
             }
-            String from = state.allStats().stream()
-                    .filter(item -> item.uid() == run.queueUid())
-                    .findFirst()
-                    .map(ReplicatedQueueStats::name)
-                    .orElse(queue);
+            String from = queueOf(run.queueUid(), queue);
             List<Command.Returned> back = new ArrayList<>();
             for (int i = 0; i < run.count(); i++) {
                 back.add(new Command.Returned(run.firstId() + i, message(null)));

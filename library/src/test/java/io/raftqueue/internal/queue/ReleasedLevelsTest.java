@@ -1,0 +1,112 @@
+package io.raftqueue.internal.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.lang.reflect.RecordComponent;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * The released levels are closed. A release stops at a command or setting that it does not know, and diverges from a
+ * member that applies another rule. {@link ReleasedHistoriesTest} pins what the commands do.
+ */
+@Tag("deterministic")
+class ReleasedLevelsTest {
+    private static final int RELEASED = CommandCodec.LEVEL_7;
+    private static final String ADVICE =
+            "levels up to " + RELEASED + " are released: anything new or changed belongs to level " + (RELEASED + 1);
+
+    /** The released levels at which each rule holds. */
+    private static final Map<String, String> RULES = Map.ofEntries(
+            Map.entry("groups", "5 6 7"),
+            Map.entry("purgesTakenMessages", "5 6 7"),
+            Map.entry("checksTimes", "6 7"),
+            Map.entry("usesRuns", "6 7"),
+            Map.entry("rewritesInPlace", "6 7"),
+            Map.entry("sharesBucketBudget", "6 7"),
+            Map.entry("keysStayExpired", "6 7"),
+            Map.entry("reportsRefusedPosition", "6 7"),
+            Map.entry("fingerprintsTraceHeaders", "1 5"),
+            Map.entry("recordsFailures", "7"),
+            Map.entry("findsQuotedKeys", "7"),
+            Map.entry("hasPrioritiesAndNames", "7"),
+            Map.entry("recordsCreation", "7"));
+
+    @Test
+    void commandsAreFrozen() {
+        Map<Integer, String> tagsByLevel = Stream.of(CommandTag.values())
+                .filter(tag -> tag.level <= RELEASED)
+                .collect(Collectors.groupingBy(
+                        tag -> tag.level,
+                        Collectors.mapping(tag -> Integer.toString(tag.number), Collectors.joining(" "))));
+        assertThat(tagsByLevel)
+                .as(ADVICE)
+                .isEqualTo(Map.of(
+                        1, "1 2 3 4 5 6",
+                        5, "7 8 9 10 11 12 13 14 15 16 17 18 19 20 21",
+                        6, "22 23 24",
+                        7, "25 26 27 28 29 30 31 32 33 34 35"));
+    }
+
+    @Test
+    void settingsAreFrozen() {
+        assertThat(Stream.of(Setting.values())
+                        .filter(setting -> setting.level() <= RELEASED)
+                        .map(setting -> "%s at level %s: %s to %s, initially %s"
+                                .formatted(
+                                        setting.number(),
+                                        setting.level(),
+                                        setting.min(),
+                                        setting.max(),
+                                        setting.initial())))
+                .as(ADVICE)
+                .containsExactly(
+                        "1 at level 1: 0 to 9223372036854775807, initially 0",
+                        "2 at level 1: 0 to 9223372036854775807, initially 0",
+                        "3 at level 5: 0 to 1000000, initially 20",
+                        "4 at level 5: 1000 to 43200000, initially 30000",
+                        "5 at level 5: 0 to 31622400000, initially 1000",
+                        "6 at level 5: 0 to 31622400000, initially 300000",
+                        "7 at level 5: 0 to 1, initially 0",
+                        "8 at level 5: 0 to 31622400000, initially 0",
+                        "9 at level 5: 0 to 31622400000, initially 0",
+                        "10 at level 5: 0 to 1, initially 0",
+                        "11 at level 5: 0 to 604800000, initially 600000",
+                        "12 at level 7: 0 to 100000, initially 0",
+                        "13 at level 7: 0 to 1000000, initially 0",
+                        "14 at level 7: 1 to 86400000, initially 1000",
+                        "15 at level 7: 0 to 2147483647, initially 0",
+                        "16 at level 7: 0 to 1, initially 0");
+    }
+
+    @Test
+    void rulesAreFrozen() throws ReflectiveOperationException {
+        Map<String, String> released = new HashMap<>();
+        for (RecordComponent rule : Rules.class.getRecordComponents()) {
+            if (RULES.containsKey(rule.getName())) {
+                var levels = new StringBuilder();
+                for (int level : List.of(1, 5, 6, 7)) {
+                    levels.append(valueAt(level, rule).equals(true) ? level + " " : "");
+                }
+                released.put(rule.getName(), levels.toString().strip());
+            } else if (rule.getType() != Rules.Limits.class) {
+                assertThat(valueAt(RELEASED, rule))
+                        .as("%s; the new rule is %s", ADVICE, rule.getName())
+                        .isEqualTo(valueAt(CommandCodec.LEVEL_1, rule));
+            }
+        }
+        assertThat(released).as(ADVICE).isEqualTo(RULES);
+        assertThat(Rules.of(RELEASED).limits())
+                .as(ADVICE)
+                .isEqualTo(new Rules.Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000));
+    }
+
+    private static Object valueAt(int level, RecordComponent rule) throws ReflectiveOperationException {
+        return rule.getAccessor().invoke(Rules.of(level));
+    }
+}
