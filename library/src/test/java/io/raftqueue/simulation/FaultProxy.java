@@ -105,6 +105,10 @@ public final class FaultProxy implements AutoCloseable {
         return listening.address();
     }
 
+    public int port() {
+        return listening.socketAddress().getPort();
+    }
+
     /** Sets the server for new connections. */
     public void forwardTo(String server) {
         serverAddress = server;

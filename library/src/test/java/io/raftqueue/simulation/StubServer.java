@@ -23,7 +23,7 @@ public final class StubServer implements AutoCloseable {
         /**
          * @param connection the connection number, starting at 0
          */
-        byte[] respond(int connection, byte[] request) throws IOException;
+        byte[] respond(int connection, byte[] request) throws IOException, InterruptedException;
     }
 
     /** Writes a response at its own pace. */
@@ -60,6 +60,27 @@ public final class StubServer implements AutoCloseable {
             }
         });
         return stub;
+    }
+
+    /** Closes each connection after the rule's first response, which may therefore be incomplete or empty. */
+    public static StubServer closingAfter(Rule first) {
+        var stub = new StubServer();
+        stub.rule = first;
+        stub.server.start((number, client) -> {
+            byte[] request = read(new BufferedInputStream(client.getInputStream()));
+            client.getOutputStream().write(stub.rule.respond(number, request));
+        });
+        return stub;
+    }
+
+    /** Returns the last response on a connection, which announces {@code missing} more bytes than its body has. */
+    public static byte[] lastResponse(int status, byte[] body, int missing) {
+        var response = new ByteArrayOutputStream();
+        response.writeBytes(("HTTP/1.1 " + status + " X\r\nConnection: close\r\nContent-Length: "
+                        + (body.length + missing) + "\r\n\r\n")
+                .getBytes(ISO_8859_1));
+        response.writeBytes(body);
+        return response.toByteArray();
     }
 
     public static StubServer responding(String body) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.benchmark.Load;
 import io.raftqueue.server.benchmark.BrokerClient.Handlers;
+import io.raftqueue.simulation.FaultProxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -61,7 +62,7 @@ final class Workloads implements AutoCloseable {
         if (clients == null) {
             int via = delayMillis == 0
                     ? port
-                    : opened(new DelayedLink(port, Duration.ofMillis(delayMillis)))
+                    : opened(FaultProxy.tcp("localhost:" + port).delay(Duration.ofMillis(delayMillis)))
                             .port();
             clients = new Clients(opened(factory.connect(via)), opened(factory.connect(via)));
             byDelay.put(delayMillis, clients);
@@ -122,7 +123,7 @@ final class Workloads implements AutoCloseable {
         try (AutoCloseable worker = clients(delayMillis).worker().consume(handlers, message -> {
             long now = System.nanoTime();
             first.complete(now);
-            DelayedLink.parkUntil(now + work.toNanos());
+            FaultProxy.parkUntil(now + work.toNanos());
             remaining.countDown();
         })) {
             long start = first.get(1, TimeUnit.MINUTES);
@@ -145,7 +146,7 @@ final class Workloads implements AutoCloseable {
             List<CompletableFuture<?>> sends = new ArrayList<>();
             long start = System.nanoTime();
             for (long due = start; due < start + NANOS; due += TimeUnit.SECONDS.toNanos(1) / PACED_PER_SECOND) {
-                DelayedLink.parkUntil(due);
+                FaultProxy.parkUntil(due);
                 sends.add(clients.producer()
                         .send(
                                 QUEUE,

@@ -3,17 +3,14 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.RaftNode;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +38,7 @@ class BadResponsesTest {
     private static RaftNode node;
     private static HttpAdapter http;
 
-    private final List<HttpServer> servers = new ArrayList<>();
+    private final List<StubServer> servers = new ArrayList<>();
     private final AtomicInteger requests = new AtomicInteger();
 
     @BeforeAll
@@ -59,27 +56,17 @@ class BadResponsesTest {
 
     @AfterEach
     void stopOthers() {
-        servers.forEach(server -> server.stop(0));
+        servers.forEach(StubServer::close);
     }
 
     /** Starts a server that always returns this response, with the given number of bytes missing at its end. */
-    private HostPort server(int status, String body, int missing) throws IOException {
-        return server(exchange -> {
+    private HostPort server(int status, String body, int missing) {
+        var server = StubServer.closingAfter((connection, request) -> {
             requests.incrementAndGet();
-            exchange.getRequestBody().readAllBytes();
-            exchange.sendResponseHeaders(status, body.length() + missing);
-            exchange.getResponseBody().write(body.getBytes(StandardCharsets.US_ASCII));
-            exchange.getResponseBody().flush();
-            exchange.close();
+            return StubServer.lastResponse(status, body.getBytes(StandardCharsets.US_ASCII), missing);
         });
-    }
-
-    private HostPort server(HttpHandler handler) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", handler);
-        server.start();
         servers.add(server);
-        return new HostPort("127.0.0.1", server.getAddress().getPort());
+        return new HostPort("127.0.0.1", server.socketAddress().getPort());
     }
 
     private static CommandRun queue(String servers, String... arguments) {
@@ -115,10 +102,11 @@ class BadResponsesTest {
     @Test
     void truncatedBackupFailsOver(@TempDir Path directory) throws IOException {
         HostPort truncating = server(200, "R", 9);
-        servers.get(0).createContext("/readyz", exchange -> {
-            exchange.sendResponseHeaders(204, -1);
-            exchange.close();
-        });
+        StubServer.Rule truncate = servers.get(0).rule;
+        servers.get(0).rule = (connection, request) ->
+                new String(request, StandardCharsets.US_ASCII).startsWith("GET /readyz")
+                        ? StubServer.lastResponse(204, new byte[0], 0)
+                        : truncate.respond(connection, request);
 
         CommandRun backup = queue(truncating + "," + http.address(), "backup", directory.toString());
 

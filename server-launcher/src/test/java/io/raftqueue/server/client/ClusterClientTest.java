@@ -3,13 +3,12 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.StubServer;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,28 +20,27 @@ import org.junit.jupiter.api.Timeout;
 /** Tests which requests are retried, and on which server. */
 @Timeout(60)
 class ClusterClientTest {
-    private final List<HttpServer> servers = new ArrayList<>();
+    private final List<StubServer> servers = new ArrayList<>();
 
     @AfterEach
     void stop() {
-        servers.forEach(server -> server.stop(0));
+        servers.forEach(StubServer::close);
     }
 
     /** Starts a server that counts requests and returns a fixed response. Status 0 closes the connection instead. */
-    private HostPort server(AtomicInteger requests, int status, String body) throws Exception {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
+    private HostPort server(AtomicInteger requests, int status, String body) {
+        byte[] response = status == 0
+                ? StubServer.NO_RESPONSE
+                : StubServer.lastResponse(status, body.getBytes(StandardCharsets.US_ASCII), 0);
+        return started(StubServer.closingAfter((connection, request) -> {
             requests.incrementAndGet();
-            exchange.getRequestBody().readAllBytes();
-            if (status != 0) {
-                exchange.sendResponseHeaders(status, body.isEmpty() ? -1 : body.length());
-                exchange.getResponseBody().write(body.getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-            }
-            exchange.close();
-        });
-        server.start();
+            return response;
+        }));
+    }
+
+    private HostPort started(StubServer server) {
         servers.add(server);
-        return new HostPort("127.0.0.1", server.getAddress().getPort());
+        return new HostPort("127.0.0.1", server.socketAddress().getPort());
     }
 
     private static ClusterClient client(HostPort... servers) {
@@ -99,13 +97,9 @@ class ClusterClientTest {
     @Test
     void readIsRetriedWithFullTimeoutIfNoServerRespondsPromptly() throws Exception {
         var attempts = new AtomicInteger();
-        HostPort slow = server(new AtomicInteger(), 200, "{}");
-        servers.get(0).createContext("/slow", exchange -> {
-            if (attempts.incrementAndGet() > 1) { // the first attempt never gets a response
-                exchange.sendResponseHeaders(204, -1);
-                exchange.close();
-            }
-        });
+        HostPort slow = started(StubServer.withRule((connection, request) -> attempts.incrementAndGet() == 1
+                ? StubServer.NO_RESPONSE
+                : StubServer.lastResponse(204, new byte[0], 0)));
 
         assertThat(client(slow, server(new AtomicInteger(), 503, ""))
                         .get("/slow")
@@ -116,15 +110,8 @@ class ClusterClientTest {
 
     @Test
     void truncatedBodyFailsTheRead() throws Exception {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        servers.add(server);
-        server.createContext("/", exchange -> {
-            exchange.sendResponseHeaders(200, 1_000_000);
-            exchange.getResponseBody().write(new byte[300_000]);
-            exchange.close();
-        });
-        server.start();
-        var address = new HostPort("127.0.0.1", server.getAddress().getPort());
+        HostPort address = started(StubServer.closingAfter(
+                (connection, request) -> StubServer.lastResponse(200, new byte[300_000], 700_000)));
 
         try (InputStream body = client(address).get("/backup").stream()) {
             assertThat(body.readNBytes(300_000)).hasSize(300_000);

@@ -9,9 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.raftqueue.simulation.StubServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -173,10 +171,10 @@ class RealNetworksTest extends ProxiedNodeFixture {
     @ParameterizedTest
     @ValueSource(strings = {"send %s x", "peek %s"})
     @Timeout(14)
-    void frozenFirstServerIsSkipped(String line) throws IOException {
+    void frozenFirstServerIsSkipped(String line) {
         queue.send("a");
-        try (var frozen = new ServerSocket(0, 9, InetAddress.getByName("127.0.0.1"))) {
-            String servers = " --server=127.0.0.1:" + frozen.getLocalPort() + "," + address();
+        try (var frozen = StubServer.withRule((connection, request) -> StubServer.NO_RESPONSE)) {
+            String servers = " --server=" + frozen.address() + "," + address();
 
             CommandRun result = run((line.formatted(name) + servers).split(" "));
 

@@ -2,18 +2,16 @@ package io.raftqueue.server.client.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import io.raftqueue.RaftNode;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.server.client.CommandRun;
+import io.raftqueue.simulation.StubServer;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -131,29 +129,20 @@ class OperatorCommandsTest {
         byte[] truncated = Arrays.copyOf(complete.toByteArray(), complete.size() - 1);
         Path file = directory.resolve("shop.backup");
         Files.writeString(file, "an older one");
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            boolean breaks =
-                    exchange.getRequestURI().getQuery() == null && file.toFile().length() % 2 == 0;
-            exchange.sendResponseHeaders(200, breaks ? truncated.length + 1 : truncated.length);
-            exchange.getResponseBody().write(truncated);
-            exchange.close();
-        });
-        server.start();
-        try {
-            String address = "localhost:" + server.getAddress().getPort();
+        try (var server =
+                StubServer.closingAfter((connection, request) -> StubServer.lastResponse(200, truncated, 1))) {
+            String address = server.address();
             CommandRun broken = queue("backup", file.toString(), "--server=" + address);
             assertThat(broken.code()).isEqualTo(1);
             assertThat(broken.err()).contains("cut off", "run this again");
-            Files.writeString(file, "an older one.");
+            assertThat(file).hasContent("an older one");
+            server.rule = (connection, request) -> StubServer.lastResponse(200, truncated, 0);
             CommandRun shorter = queue("backup", file.toString(), "--server=" + address);
             assertThat(shorter.code()).isEqualTo(1);
             assertThat(shorter.err()).contains("not a complete backup (it is truncated, at byte");
-        } finally {
-            server.stop(0);
         }
         assertThat(files()).containsExactly("shop.backup");
-        assertThat(file).hasContent("an older one.");
+        assertThat(file).hasContent("an older one");
     }
 
     @Test
