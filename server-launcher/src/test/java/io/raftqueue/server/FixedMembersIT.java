@@ -3,7 +3,6 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -23,16 +22,9 @@ class FixedMembersIT {
     void startCluster() {
         cluster = new ThreeNodeCluster(processes);
         for (int i = 0; i < 3; i++) {
-            cluster.start(i, commandLine(i));
+            cluster.start(i, cluster.membersCommandLine(i));
         }
         cluster.awaitFormed();
-    }
-
-    private String commandLine(int node) {
-        String members = IntStream.range(0, 3)
-                .mapToObj(i -> ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i))
-                .collect(Collectors.joining(","));
-        return cluster.baseCommandLine(node) + " -members=" + members;
     }
 
     private List<String> send() throws Exception {
@@ -51,7 +43,7 @@ class FixedMembersIT {
         }
 
         for (int i = 2; i >= 0; i--) {
-            cluster.start(i, commandLine(i));
+            cluster.start(i, cluster.membersCommandLine(i));
         }
 
         assertThat(cluster.awaitFormed().drain(1)).isEqualTo(sent);
@@ -66,7 +58,7 @@ class FixedMembersIT {
         cluster.node(lost).kill();
         Processes.delete(processes.directory().resolve("tmp").resolve(ThreeNodeCluster.id(lost)));
 
-        cluster.start(lost, commandLine(lost));
+        cluster.start(lost, cluster.membersCommandLine(lost));
 
         cluster.awaitFormed();
         assertThat(cluster.node(lost).stat("cluster")).isEqualTo(id);

@@ -2,6 +2,7 @@ package io.raftqueue.server;
 
 import io.raftqueue.server.faults.NetworkLab;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param prefix a command that runs the JVM, such as {@code ip netns exec …}; empty for none
  * @param environment variables added to this JVM's environment
- * @param program the JVM arguments that select the program; the jar by default
+ * @param program the JVM arguments that select the program, the jar by default; or a script that starts its own JVM
  * @param endpoint the address at which this JVM reaches its HTTP API, if different from its -haddr
  */
 public record Launch(
@@ -34,6 +35,26 @@ public record Launch(
     public static Launch in(NetworkLab lab, int node) {
         return new Launch(
                 lab.prefix(node), Map.of(), List.of(), PLAIN.program, Optional.of(lab.localHttpAddress(node)));
+    }
+
+    /** Runs a {@code queue} script, and so the JVM options that users get. */
+    public static Launch script(Path script) {
+        return new Launch(
+                List.of(), Map.of(), List.of(), List.of(script.toAbsolutePath().toString()), Optional.empty());
+    }
+
+    /** Returns the command, up to the program's own arguments. */
+    List<String> command() {
+        var command = new ArrayList<>(prefix);
+        if (program.get(0).startsWith("-")) {
+            command.addAll(List.of(NodeProcess.JAVA, "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Xmx256m"));
+            if (program.equals(PLAIN.program)) {
+                command.addAll(CdsArchive.FLAGS);
+            }
+            command.addAll(jvmFlags);
+        }
+        command.addAll(program);
+        return command;
     }
 
     public Launch with(Map<String, String> variables) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.NodeClient.Response;
@@ -72,13 +74,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     public static NodeProcess start(Path workingDirectory, String commandLine, Launch launch) {
-        var command = new ArrayList<>(launch.prefix());
-        command.addAll(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Xmx256m"));
-        if (launch.program().equals(Launch.plain().program())) {
-            command.addAll(CdsArchive.FLAGS);
-        }
-        command.addAll(launch.jvmFlags());
-        command.addAll(launch.program());
+        var command = new ArrayList<>(launch.command());
         if (!commandLine.isBlank()) {
             command.addAll(List.of(commandLine.strip().split(" +")));
         }
@@ -240,10 +236,15 @@ public final class NodeProcess implements AutoCloseable {
 
     /** Returns one field of GET /stats, or an empty string if the node does not respond. */
     public String stat(String key) throws InterruptedException {
+        return stats().path(key).asText("");
+    }
+
+    /** Returns the response to GET /stats, or a missing node if the node does not respond. */
+    JsonNode stats() throws InterruptedException {
         try {
-            return get("/stats").json().path(key).asText("");
+            return get("/stats").json();
         } catch (IOException e) {
-            return "";
+            return MissingNode.getInstance();
         }
     }
 
@@ -257,10 +258,12 @@ public final class NodeProcess implements AutoCloseable {
         return text.toString();
     }
 
-    /** Kills the process if it is still running. */
+    /** Kills the process if it is still running, and the processes that it started. */
     @Override
     public void close() {
+        List<ProcessHandle> children = process.descendants().toList();
         process.destroyForcibly();
+        children.forEach(ProcessHandle::destroyForcibly);
         try {
             process.waitFor();
         } catch (InterruptedException e) {

@@ -20,11 +20,18 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * Manages the processes of one test. Provides a working directory and free ports, prints the processes' output if the
  * test fails, and cleans up afterwards.
  */
-final class Processes implements BeforeEachCallback, AfterEachCallback {
+public final class Processes implements BeforeEachCallback, AfterEachCallback {
     private final List<NodeProcess> started = new ArrayList<>();
     private final List<Closeable> resources = new ArrayList<>();
     private final Thread onExit = new Thread(this::cleanUpOnExit, "processes-exit");
     private Path directory = Path.of(".");
+
+    /** For use outside of JUnit's lifecycle: the caller invokes {@link #cleanUp}, which deletes the directory. */
+    public static Processes in(Path directory) throws IOException {
+        var processes = new Processes();
+        processes.directory = Files.createDirectories(directory);
+        return processes;
+    }
 
     @Override
     public void beforeEach(ExtensionContext context) throws IOException {
@@ -88,7 +95,8 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
         Runtime.getRuntime().removeShutdownHook(onExit);
     }
 
-    private synchronized void cleanUp() throws IOException {
+    /** Kills the processes, closes the registered resources and deletes the working directory. */
+    public synchronized void cleanUp() throws IOException {
         started.forEach(NodeProcess::close);
         for (Closeable resource : resources) {
             resource.close();
@@ -105,7 +113,7 @@ final class Processes implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;
         }

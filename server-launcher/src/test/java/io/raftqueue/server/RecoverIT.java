@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,10 +35,7 @@ class RecoverIT {
 
     /** Starts a node, always with the same command line. */
     private NodeProcess start(int node) {
-        String members = IntStream.range(0, 3)
-                .mapToObj(i -> ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i))
-                .collect(Collectors.joining(","));
-        return cluster.start(node, cluster.baseCommandLine(node) + " -members=" + members);
+        return cluster.start(node, cluster.membersCommandLine(node));
     }
 
     private List<Thread> load() {

@@ -13,8 +13,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,10 +41,7 @@ class RunbookIT {
     }
 
     private void start(int node) {
-        String members = IntStream.range(0, 3)
-                .mapToObj(i -> ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i))
-                .collect(Collectors.joining(","));
-        cluster.start(node, cluster.baseCommandLine(node) + " -members=" + members);
+        cluster.start(node, cluster.membersCommandLine(node));
     }
 
     private void send(int node, int messages) throws Exception {

@@ -169,12 +169,8 @@ class SqsClientsIT {
         token.out().stream().map(line -> line.split("=", 2)).forEach(pair -> credentials.put(pair[0], pair[1]));
 
         cluster = new ThreeNodeCluster(processes);
-        var members = new ArrayList<String>();
         for (int i = 0; i < 3; i++) {
-            members.add(ThreeNodeCluster.id(i) + "=" + cluster.raftAddress(i));
-        }
-        for (int i = 0; i < 3; i++) {
-            cluster.start(i, cluster.baseCommandLine(i) + " -access=access.txt -members=" + String.join(",", members));
+            cluster.start(i, cluster.membersCommandLine(i) + " -access=access.txt");
         }
         SetupTimeoutException.duringSetup(() -> await().atMost(NodeProcess.TIMEOUT)
                 .untilAsserted(() -> {

@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.server.faults.NetworkLab;
 import io.raftqueue.simulation.SetupTimeoutException;
@@ -14,31 +16,45 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A three-node cluster started with the command lines from the original Go program's README, except for the ports.
- * Nodes are numbered from 0.
+ * A cluster of server processes, three by default. Nodes are numbered from 0. Their usual command lines are those from
+ * the original Go program's README, except for the ports.
  */
-final class ThreeNodeCluster {
+public final class ThreeNodeCluster {
     private final Processes processes;
     private final int[] raft;
     private final int[] http;
-    private final NodeProcess[] nodes = new NodeProcess[3];
-    private Optional<NetworkLab> lab = Optional.empty();
+    private final NodeProcess[] nodes;
+    private final IntFunction<Launch> launches;
+    private final Optional<NetworkLab> lab;
     private final Map<Integer, Map<String, String>> environments = new HashMap<>();
 
-    /** Creates a cluster on the loopback interface. */
+    /** Creates three nodes on the loopback interface. */
     ThreeNodeCluster(Processes processes) {
-        this.processes = processes;
-        this.raft = IntStream.range(0, 3).map(i -> processes.freePort()).toArray();
-        this.http = IntStream.range(0, 3).map(i -> processes.freePort()).toArray();
+        this(processes, 3, Launch.plain());
     }
 
-    /** Creates a cluster in a network that can be partitioned. This JVM always reaches every node. */
+    /** Creates this many nodes on the loopback interface. */
+    public ThreeNodeCluster(Processes processes, int size, Launch launch) {
+        this(processes, size, node -> launch, Optional.empty());
+    }
+
+    /** Creates three nodes in a network that can be partitioned. This JVM always reaches every node. */
     ThreeNodeCluster(Processes processes, NetworkLab lab) {
-        this(processes);
-        this.lab = Optional.of(lab);
+        this(processes, 3, node -> Launch.in(lab, node), Optional.of(lab));
+    }
+
+    private ThreeNodeCluster(Processes processes, int size, IntFunction<Launch> launches, Optional<NetworkLab> lab) {
+        this.processes = processes;
+        this.raft = IntStream.range(0, size).map(i -> processes.freePort()).toArray();
+        this.http = IntStream.range(0, size).map(i -> processes.freePort()).toArray();
+        this.nodes = new NodeProcess[size];
+        this.launches = launches;
+        this.lab = lab;
     }
 
     static String id(int node) {
@@ -48,6 +64,18 @@ final class ThreeNodeCluster {
     /** Returns the node's command line, with -leader or -paddr. */
     String commandLine(int node) {
         return (node == 0 ? "-leader " : "") + baseCommandLine(node) + (node == 0 ? "" : " -paddr=" + httpAddress(0));
+    }
+
+    /** Returns the node's command line with -members. */
+    String membersCommandLine(int node) {
+        return baseCommandLine(node) + " -members=" + members();
+    }
+
+    /** Returns the value of -members. */
+    String members() {
+        return IntStream.range(0, nodes.length)
+                .mapToObj(node -> id(node) + "=" + raftAddress(node))
+                .collect(Collectors.joining(","));
     }
 
     /** Returns the node's command line without -leader or -paddr. */
@@ -61,7 +89,7 @@ final class ThreeNodeCluster {
         return lab.map(l -> l.raftAddress(node)).orElse("localhost:" + raft[node]);
     }
 
-    String httpAddress(int node) {
+    public String httpAddress(int node) {
         return lab.map(l -> l.httpAddress(node)).orElse("localhost:" + http[node]);
     }
 
@@ -74,8 +102,7 @@ final class ThreeNodeCluster {
     }
 
     NodeProcess start(int node, String line) {
-        Launch launch = lab.map(l -> Launch.in(l, node)).orElse(Launch.plain());
-        return start(node, line, launch);
+        return start(node, line, launches.apply(node));
     }
 
     /** Starts the node with a different jar. */
@@ -99,10 +126,10 @@ final class ThreeNodeCluster {
         return processes.directory().resolve("tmp").resolve(id(node));
     }
 
-    /** Starts all three nodes at once, and returns when all are voters of one cluster. */
-    ThreeNodeCluster startAll() {
+    /** Starts all nodes at once, and returns when all are voters of one cluster. */
+    public ThreeNodeCluster startAll() {
         boolean restart = nodes[0] != null;
-        for (int i = 0; i < 3; i++) {
+        for (int i = 0; i < nodes.length; i++) {
             start(i);
         }
         if (restart) {
@@ -112,43 +139,42 @@ final class ThreeNodeCluster {
         return this;
     }
 
-    /** Waits until every running node sees three voters and a leader. */
+    /** Waits until every running node sees a leader, and all nodes as voters. */
     ThreeNodeCluster awaitFormed() {
-        await("three voters and a leader on every node")
+        await(nodes.length + " voters and a leader on every node")
                 .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
                 .until(() -> {
+                    var stats = new ArrayList<JsonNode>();
                     for (NodeProcess node : nodes) {
-                        if (node.isAlive()
-                                && !(voters(node) == 3 && !node.stat("leader").isEmpty())) {
-                            return false;
+                        if (node.isAlive()) {
+                            stats.add(node.stats());
                         }
                     }
-                    return true;
+                    return new ClusterStats(stats).isFormed(nodes.length);
                 });
         return this;
     }
 
     static int voters(NodeProcess node) throws InterruptedException {
-        return node.stat("latest_configuration").split("Suffrage:Voter", -1).length - 1;
+        return ClusterStats.voters(node.stats());
     }
 
     /** Waits until exactly one running node is leader, and returns its index. */
-    int leader() {
-        List<Integer> leaders = new ArrayList<>();
-        await("one leader")
+    public int leader() {
+        return await("one leader")
                 .atMost(NodeProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(50))
-                .until(() -> {
-                    leaders.clear();
-                    for (int i = 0; i < 3; i++) {
-                        if (nodes[i].isAlive() && nodes[i].stat("state").equals("Leader")) {
-                            leaders.add(i);
-                        }
-                    }
-                    return leaders.size() == 1;
-                });
-        return leaders.get(0);
+                .until(this::leaders, leaders -> leaders.size() == 1)
+                .get(0);
+    }
+
+    private List<Integer> leaders() throws InterruptedException {
+        var stats = new ArrayList<JsonNode>();
+        for (NodeProcess node : nodes) {
+            stats.add(node.isAlive() ? node.stats() : MissingNode.getInstance());
+        }
+        return new ClusterStats(stats).leaders();
     }
 
     static String comment(String content) {

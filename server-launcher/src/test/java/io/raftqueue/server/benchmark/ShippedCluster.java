@@ -1,32 +1,23 @@
 package io.raftqueue.server.benchmark;
 
-import static org.awaitility.Awaitility.await;
-
 import io.raftqueue.internal.text.HostPort;
-import io.raftqueue.server.NodeProcess;
-import io.raftqueue.server.client.NodeClient;
-import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.server.Launch;
+import io.raftqueue.server.Processes;
+import io.raftqueue.server.ThreeNodeCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Nodes, three by default, started by the {@code queue} script. {@code -Dbenchmark.script=FILE} selects the script of another
  * checkout.
  */
 final class ShippedCluster implements AutoCloseable {
-    private static final String SCRIPT = Path.of(System.getProperty("benchmark.script", "queue"))
-            .toAbsolutePath()
-            .toString();
+    private static final Launch SCRIPT = Launch.script(Path.of(System.getProperty("benchmark.script", "queue")));
 
-    private final ProcessGroup programs;
-    private final List<HostPort> http = new ArrayList<>();
-    private final NodeClient client = new NodeClient(NodeProcess.TIMEOUT);
+    private final Processes processes;
+    private final ThreeNodeCluster cluster;
 
     ShippedCluster(Path directory) throws IOException {
         this(directory, Map.of());
@@ -37,34 +28,23 @@ final class ShippedCluster implements AutoCloseable {
     }
 
     ShippedCluster(Path directory, Map<String, String> environment, int nodes) throws IOException {
-        programs = new ProcessGroup(directory);
-        String members = IntStream.range(0, nodes)
-                .mapToObj(i -> "node" + i + "=localhost:" + FreePorts.one())
-                .collect(Collectors.joining(","));
-        for (int i = 0; i < nodes; i++) {
-            http.add(new HostPort("localhost", FreePorts.one()));
-            programs.start(
-                    "node" + i, environment, SCRIPT, "-id=node" + i, "-members=" + members, "-haddr=" + http.get(i));
+        processes = Processes.in(Files.createTempDirectory(Files.createDirectories(directory), "cluster"));
+        cluster = new ThreeNodeCluster(processes, nodes, SCRIPT.with(environment));
+        try {
+            cluster.startAll();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
         }
     }
 
-    /** Waits until all nodes are ready and returns the leader's HTTP address. */
-    HostPort leader() throws IOException, InterruptedException {
-        for (HostPort node : http) {
-            await().atMost(NodeProcess.TIMEOUT)
-                    .pollInterval(Duration.ofMillis(100))
-                    .ignoreExceptionsInstanceOf(IOException.class)
-                    .until(() -> client.get(node, "/readyz").status() == 200);
-        }
-        String leader = client.get(http.get(0), "/stats")
-                .json()
-                .path("leader_http_address")
-                .asText();
-        return HostPort.parse(leader, HostPort.Use.CONNECT);
+    /** Returns the leader's HTTP address. */
+    HostPort leader() {
+        return HostPort.parse(cluster.httpAddress(cluster.leader()), HostPort.Use.CONNECT);
     }
 
     @Override
-    public void close() {
-        programs.close();
+    public void close() throws IOException {
+        processes.cleanUp();
     }
 }

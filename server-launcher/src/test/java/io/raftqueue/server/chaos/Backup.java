@@ -2,6 +2,7 @@ package io.raftqueue.server.chaos;
 
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
+import io.raftqueue.server.Processes;
 import io.raftqueue.server.chaos.Cluster.NotRecoveredException;
 import io.raftqueue.server.chaos.HttpConnection.Response;
 import io.raftqueue.server.faults.NetworkLab;
@@ -203,8 +204,8 @@ final class Backup implements AutoCloseable {
             sender.join();
         }
         for (Path copy : copies) {
-            NodeSlot.delete(copy);
+            Processes.delete(copy);
         }
-        NodeSlot.delete(run);
+        Processes.delete(run);
     }
 }

@@ -2,6 +2,7 @@ package io.raftqueue.server.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.server.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -40,7 +41,7 @@ class ChaosIT {
         System.out.println(report);
         if (report.violations().isEmpty()) {
             for (String part : new String[] {"data", "scratch", "history"}) {
-                NodeSlot.delete(directory.resolve(part));
+                Processes.delete(directory.resolve(part));
             }
         }
         assertThat(report.violations())

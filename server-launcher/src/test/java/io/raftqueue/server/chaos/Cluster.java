@@ -1,17 +1,17 @@
 package io.raftqueue.server.chaos;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.raftqueue.server.ClusterStats;
 import io.raftqueue.server.faults.NetworkLab;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -90,18 +90,14 @@ final class Cluster implements AutoCloseable {
     }
 
     Optional<NodeSlot> currentLeader() {
-        Optional<NodeSlot> found = Optional.empty();
-        long term = -1;
-        for (NodeSlot slot : members) {
-            JsonNode stats = slot.isRunning() ? slot.stats() : null;
-            if (stats != null
-                    && stats.path("state").asText().equals("Leader")
-                    && stats.path("term").asLong() > term) {
-                term = stats.path("term").asLong();
-                found = Optional.of(slot);
-            }
-        }
-        return found;
+        List<NodeSlot> asked = List.copyOf(members);
+        return statsOf(asked).newestLeader().map(asked::get);
+    }
+
+    private static ClusterStats statsOf(List<NodeSlot> slots) {
+        return new ClusterStats(slots.stream()
+                .map(slot -> slot.isRunning() ? slot.stats() : MissingNode.getInstance())
+                .toList());
     }
 
     NodeSlot awaitLeader(Duration timeout) throws InterruptedException {
@@ -115,23 +111,15 @@ final class Cluster implements AutoCloseable {
     }
 
     boolean isSettled() {
-        Set<String> views = new HashSet<>();
-        for (NodeSlot slot : members) {
-            if (!slot.isRunning()) {
-                return false;
-            }
-            JsonNode stats = slot.stats();
-            String configuration = stats.path("latest_configuration").asText();
-            views.add(stats.path("cluster").asText() + stats.path("leader").asText() + configuration);
-            boolean allListed = members.stream()
-                    .allMatch(m -> configuration.contains("ID:" + m.id() + " Address:" + m.raftAddress() + "}"));
-            if (configuration.split("Suffrage:Voter", -1).length - 1 != members.size()
-                    || !allListed
-                    || !slot.isReady()) {
-                return false;
-            }
-        }
-        return views.size() == 1;
+        ClusterStats cluster = statsOf(members);
+        String configuration =
+                cluster.stats().get(0).path("latest_configuration").asText();
+        return cluster.isFormed(members.size())
+                && cluster.isUnanimous()
+                && members.stream()
+                        .allMatch(member ->
+                                configuration.contains("ID:" + member.id() + " Address:" + member.raftAddress() + "}")
+                                        && member.isReady());
     }
 
     interface Condition {
@@ -190,7 +178,7 @@ final class Cluster implements AutoCloseable {
                                 stats.path("leader").asText(),
                                 stats.path("commit_index").asText(),
                                 stats.path("applied_index").asText(),
-                                stats.path("latest_configuration").asText().split("Suffrage:Voter", -1).length - 1));
+                                ClusterStats.voters(stats)));
             }
         }
         return text.toString();

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.raftqueue.server.Launch;
 import io.raftqueue.server.NodeProcess;
+import io.raftqueue.server.Processes;
 import io.raftqueue.server.chaos.HttpConnection.Response;
 import io.raftqueue.server.faults.FakeClock;
 import io.raftqueue.server.faults.FaultyDisk;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -212,24 +212,13 @@ final class NodeSlot {
     }
 
     void wipe() throws IOException {
-        delete(directory());
+        Processes.delete(directory());
     }
 
     static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) {
                 Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
-    }
-
-    static void delete(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
             }
         }
     }
