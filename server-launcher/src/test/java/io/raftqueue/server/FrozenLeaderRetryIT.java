@@ -11,7 +11,6 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
 import io.raftqueue.server.client.NodeClient.Response;
 import io.raftqueue.simulation.FifoChecker;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -23,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -46,12 +46,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  *
  * <p>Runs two rounds by default; use {@code -Dqueue.drill.rounds=200} for a long run.
  */
-@Tag("campaign")
+@Tag("gate")
 class FrozenLeaderRetryIT {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration SHORT = Duration.ofMillis(300);
-    private static final Duration LONG = Duration.ofSeconds(20);
+    private static final Duration LONG = Duration.ofSeconds(60);
+
+    /** How long after a request's timeout the HTTP server stops waiting for the library. */
+    private static final Duration HTTP_GRACE = Duration.ofSeconds(5);
+
     private static final int CONCURRENT_SENDS = 16;
 
     @RegisterExtension
@@ -65,6 +69,15 @@ class FrozenLeaderRetryIT {
     /** Guarded by history. */
     private final Set<Long> delivered = new HashSet<>();
 
+    /**
+     * Sends whose own member was frozen for longer than {@link #HTTP_GRACE}: at most one per round. When it resumes, its
+     * HTTP server may report an unknown outcome before the library rejects the send.
+     */
+    private final Set<Long> frozenPastGrace = new HashSet<>();
+
+    /** The send in flight on each jar, which has one sending thread. */
+    private final Map<NodeProcess, Long> sending = new ConcurrentHashMap<>();
+
     private final Queue<Throwable> unexpectedFailures = new ConcurrentLinkedQueue<>();
     private final AtomicLong values = new AtomicLong();
     private final AtomicLong acknowledged = new AtomicLong();
@@ -73,7 +86,7 @@ class FrozenLeaderRetryIT {
     private final List<RaftNode> embedded = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    private final int[] raft = new int[3];
+    private final ThreeNodeCluster cluster = new ThreeNodeCluster(processes);
     private final NodeProcess[] jars = new NodeProcess[2];
 
     @AfterEach
@@ -106,7 +119,11 @@ class FrozenLeaderRetryIT {
                     .until(() -> acknowledged.get() > before);
             failoverTimes.addSince(frozen);
             clients.pause(random.nextInt(300));
+            Long frozenSend = sending.get(leader);
             leader.thaw();
+            if (frozenSend != null && System.nanoTime() - frozen > HTTP_GRACE.toNanos()) {
+                frozenPastGrace.add(frozenSend);
+            }
             clients.pause(random.nextInt(300));
             clients.stop();
             if ((round + 1) % 20 == 0 || round + 1 == ROUNDS) {
@@ -140,8 +157,7 @@ class FrozenLeaderRetryIT {
         assertThat(history.violations()).as("seed %d", SEED).isEmpty();
         var missing = new TreeMap<>(outcomeUnknown);
         missing.keySet().removeAll(delivered);
-        // After a freeze of over five seconds the HTTP server may time out first, for a send that the library rejects.
-        missing.values().removeIf(error -> error.contains("the request timed out"));
+        missing.keySet().removeAll(frozenPastGrace);
         assertThat(missing)
                 .as("outcome unknown, retried by the library, and never delivered, seed %d", SEED)
                 .isEmpty();
@@ -149,17 +165,8 @@ class FrozenLeaderRetryIT {
     }
 
     private void start() {
-        for (int i = 0; i < 3; i++) {
-            raft[i] = processes.freePort();
-        }
         for (int i = 0; i < 2; i++) {
-            jars[i] = processes.start("-id=%s -raddr=localhost:%d -haddr=localhost:%d -dir=./tmp/%s -members=%s"
-                    .formatted(
-                            ThreeNodeCluster.id(i),
-                            raft[i],
-                            processes.freePort(),
-                            ThreeNodeCluster.id(i),
-                            String.join(",", members())));
+            jars[i] = cluster.start(i, cluster.membersCommandLine(i));
         }
         startEmbedded();
         for (NodeProcess jar : jars) {
@@ -167,20 +174,11 @@ class FrozenLeaderRetryIT {
         }
     }
 
-    private String[] members() {
-        var members = new String[3];
-        for (int i = 0; i < 3; i++) {
-            members[i] = ThreeNodeCluster.id(i) + "=localhost:" + raft[i];
-        }
-        return members;
-    }
-
     private void startEmbedded() {
-        Path directory = processes.directory().resolve("tmp").resolve(ThreeNodeCluster.id(2));
         embedded.add(RaftNode.builder()
                 .id(ThreeNodeCluster.id(2))
-                .members(members())
-                .directory(directory)
+                .members(cluster.members().split(",", -1))
+                .directory(cluster.directory(2))
                 .start());
     }
 
@@ -229,7 +227,7 @@ class FrozenLeaderRetryIT {
             run(2, () -> take(() -> queue().poll()));
             for (NodeProcess jar : jars) {
                 run(3, () -> sendOverHttp(jar, random.nextBoolean() ? SHORT : LONG));
-                run(4, () -> take(() -> number(jar.get("/recieve?timeout=20s"))));
+                run(4, () -> take(() -> number(jar.get("/recieve?timeout=60s"))));
             }
         }
 
@@ -249,7 +247,7 @@ class FrozenLeaderRetryIT {
         void stop() throws Exception {
             stop.countDown();
             for (Future<?> client : running) {
-                client.get(60, TimeUnit.SECONDS);
+                client.get(NodeProcess.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             }
             await("every send has completed").atMost(LONG.plusSeconds(10)).until(() -> sendsInFlight.get() == 0);
             for (int member = 0; member < 3; member++) {
@@ -282,8 +280,10 @@ class FrozenLeaderRetryIT {
         long value = values.incrementAndGet();
         long called = System.nanoTime();
         sendsInFlight.incrementAndGet();
+        sending.put(jar, value);
         Response response =
                 jar.post("/queues/default/messages?timeout=" + deadline.toMillis() + "ms", Long.toString(value));
+        sending.remove(jar);
         sendsInFlight.decrementAndGet();
         switch (response.status()) {
             case 201 -> recordSent(value, called);
@@ -367,7 +367,7 @@ class FrozenLeaderRetryIT {
 
     private boolean takeMany(NodeProcess jar) throws Exception {
         long called = System.nanoTime();
-        Response response = jar.post("/queues/default/receive?max=100&timeout=20s", "");
+        Response response = jar.post("/queues/default/receive?max=100&timeout=60s", "");
         long returned = System.nanoTime();
         synchronized (history) {
             if (response.status() == 204) {

@@ -13,21 +13,23 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Slows one member's disk to 300 ms per fsync while clients fully load the other two. A slow follower must not slow the
- * clients down. Healthy and slow periods alternate, so that one run measures both. Runs one 3 s period of each by
- * default; use {@code -Dqueue.drill.rounds=10} for a long run, and {@code -Dqueue.strict=true} for the bounds of an
- * idle machine. Requires a C compiler.
+ * One member's disk must not hold up the other two, which form a majority without it. Requires a C compiler.
+ *
+ * <p>The test of a hanging disk needs no bound on time. The others measure rates on an idle machine, with 300 ms per
+ * fsync while clients fully load the other two members. Healthy and slow periods of 3 s alternate, so that one run
+ * measures both; {@code -Dqueue.drill.rounds=10} runs ten of each instead of one.
  */
-@Tag("strict")
 class SlowDiskIT {
     private static final int TURNS = Integer.getInteger("queue.drill.rounds", 1);
-    private static final boolean STRICT = Boolean.getBoolean("queue.strict");
     private static final Duration SLOW = Duration.ofMillis(300);
     private static final int CLIENTS = 8;
-    private static final double MIN_RATIO = STRICT ? 0.8 : 0.1;
-    private static final long MAX_GAP_MILLIS = STRICT ? 200 : 2_500;
+    private static final double MIN_RATIO = 0.8;
+    private static final long MAX_GAP_MILLIS = 200;
+    private static final int SENDS_BESIDE_HANGING_DISK = 2_000;
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -52,36 +54,67 @@ class SlowDiskIT {
         return cluster.startAll();
     }
 
+    /** The disk stays blocked throughout, so a send that waited for it would never be acknowledged. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("gate")
+    void sendsDoNotWaitForHangingDisk(boolean ofLeader) throws Exception {
+        ThreeNodeCluster cluster = cluster();
+        int hanging = (cluster.leader() + (ofLeader ? 0 : 1)) % 3;
+        List<Integer> healthy = List.of((hanging + 1) % 3, (hanging + 2) % 3);
+        FaultyDisk disk = disks.get(hanging).hangFsync();
+
+        Load load = Load.on(cluster, healthy, CLIENTS, 0);
+        try (load) {
+            await("a blocked fsync")
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
+            int before = load.count();
+            await("acknowledged sends beside the hanging disk")
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(load::count, count -> count >= before + SENDS_BESIDE_HANGING_DISK);
+        }
+
+        // With another member gone, nothing commits unless this one has caught up.
+        disk.heal();
+        cluster.node(healthy.get(0)).kill();
+        assertThat(cluster.node(hanging)
+                        .post("/queues/other/messages?timeout=60s", "1")
+                        .status())
+                .isEqualTo(201);
+        assertThat(load.drainAndCheck(cluster, List.of(hanging, healthy.get(1)), 2))
+                .isEmpty();
+    }
+
     @Test
+    @Tag("strict")
     void slowFollowerDiskDoesNotSlowSends() throws Exception {
         ThreeNodeCluster cluster = cluster();
         int leader = cluster.leader();
         int slow = (leader + 1) % 3;
 
-        Measurement measured = measure(cluster, slow, List.of(leader, (leader + 2) % 3), MIN_RATIO);
+        Measurement measured = measure(cluster, slow, List.of(leader, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of a follower: " + measured);
 
-        if (STRICT) {
-            assertThat(cluster.leader()).as("no election").isEqualTo(leader);
-        }
+        assertThat(cluster.leader()).as("no election").isEqualTo(leader);
         assertThat(measured.slow).as("%s", measured).isGreaterThan(measured.healthy * MIN_RATIO);
         assertThat(measured.slowGap).as("%s", measured).isLessThanOrEqualTo(MAX_GAP_MILLIS);
     }
 
     /** Informational: the leader's disk may be slow too, because its two followers form a majority without it. */
     @Test
+    @Tag("strict")
     void sendsContinueWithSlowLeaderDisk() throws Exception {
         ThreeNodeCluster cluster = cluster();
         int leader = cluster.leader();
 
-        Measurement measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3), 0);
+        Measurement measured = measure(cluster, leader, List.of((leader + 1) % 3, (leader + 2) % 3));
         System.out.println("300 ms for each fsync of the leader: " + measured);
 
         assertThat(measured.slow).as("sends continue").isPositive();
     }
 
-    private Measurement measure(ThreeNodeCluster cluster, int slow, List<Integer> loadedNodes, double minRatio)
-            throws Exception {
+    private Measurement measure(ThreeNodeCluster cluster, int slow, List<Integer> loadedNodes) throws Exception {
         int fsyncsBefore = disks.get(slow).count(FaultyDisk.Count.SLOWED_FSYNCS);
         double healthyRate = 0;
         double slowRate = 0;
@@ -95,15 +128,12 @@ class SlowDiskIT {
                 long switched = System.nanoTime();
                 disks.get(slow).slowFsync(SLOW);
                 pause(3);
-                long period = System.nanoTime() - switched;
-                long to = STRICT
-                        ? switched + period
-                        : awaitPeriod(load, period, load.perSecond(from, switched) * minRatio);
+                long to = System.nanoTime();
                 disks.get(slow).heal();
                 healthyRate += load.perSecond(from, switched) / TURNS;
-                slowRate += load.perSecond(to - period, to) / TURNS;
+                slowRate += load.perSecond(switched, to) / TURNS;
                 healthyGap = Math.max(healthyGap, load.longestGapMillis(from, switched));
-                slowGap = Math.max(slowGap, load.longestGapMillis(to - period, to));
+                slowGap = Math.max(slowGap, load.longestGapMillis(switched, to));
             }
             assertThat(load.failed()).isZero();
         }
@@ -111,16 +141,6 @@ class SlowDiskIT {
                 .as("fsyncs of the slow disk")
                 .isGreaterThan(fsyncsBefore);
         return new Measurement(healthyRate, slowRate, healthyGap, slowGap);
-    }
-
-    /** Returns the end of the first period within the bounds. A stall of the machine passes, but the disk stays slow. */
-    private static long awaitPeriod(Load load, long nanos, double minRate) {
-        return await("more than %.0f sends/s with the slow disk".formatted(minRate))
-                .atMost(Duration.ofSeconds(20))
-                .until(
-                        System::nanoTime,
-                        now -> load.perSecond(now - nanos, now) > minRate
-                                && load.longestGapMillis(now - nanos, now) <= MAX_GAP_MILLIS);
     }
 
     private static void pause(int seconds) throws InterruptedException {

@@ -35,7 +35,8 @@ public final class FaultyDisk {
         FAILED_WRITES,
         FAILED_NAMES,
         SHORTENED_WRITES,
-        REJECTED_GROWTH
+        REJECTED_GROWTH,
+        HUNG_FSYNCS
     }
 
     private static final int EIO = 5;
@@ -49,6 +50,7 @@ public final class FaultyDisk {
     private static final int NAME_ERROR = 20;
     private static final int SHORT_WRITES = 24;
     private static final int NO_SPACE = 28;
+    private static final int FSYNC_HANGS = 32;
     private static final int COUNTS = 64;
 
     private final Path directory;
@@ -148,6 +150,11 @@ public final class FaultyDisk {
         return set(FSYNC_MILLIS, (int) by.toMillis());
     }
 
+    /** Each fsync and fdatasync blocks until {@link #heal}. */
+    public FaultyDisk hangFsync() {
+        return set(FSYNC_HANGS, 1);
+    }
+
     /** Each fsync and fdatasync fails with EIO. */
     public FaultyDisk failFsync() {
         return set(FSYNC_ERROR, EIO);
@@ -178,7 +185,8 @@ public final class FaultyDisk {
 
     /** Clears all faults. */
     public FaultyDisk heal() {
-        for (int setting : new int[] {FSYNC_MILLIS, FSYNC_ERROR, WRITE_ERROR, NAME_ERROR, SHORT_WRITES, NO_SPACE}) {
+        for (int setting :
+                new int[] {FSYNC_MILLIS, FSYNC_HANGS, FSYNC_ERROR, WRITE_ERROR, NAME_ERROR, SHORT_WRITES, NO_SPACE}) {
             set(setting, 0);
         }
         return this;

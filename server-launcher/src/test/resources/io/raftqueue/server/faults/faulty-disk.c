@@ -32,14 +32,16 @@ struct control {
     int32_t name_error; /* of creating and renaming */
     int32_t short_writes;
     int32_t no_space; /* for whatever needs more blocks: files that grow, new files */
-    int32_t unused[SWITCHES - 8];
+    int32_t fsync_hangs; /* until it is switched off */
+    int32_t unused[SWITCHES - 9];
     int32_t slowed;
     int32_t failed_fsyncs;
     int32_t failed_writes;
     int32_t failed_names;
     int32_t shortened;
     int32_t refused_growth;
-    int32_t unused_counters[COUNTERS - 6];
+    int32_t hung;
+    int32_t unused_counters[COUNTERS - 7];
 };
 
 static struct control off;
@@ -127,6 +129,12 @@ static int fail(int error, int32_t *counter) {
 /* ---- fsync ---- */
 
 static int before_fsync(int fd) {
+    if (on(&control->fsync_hangs) && is_ours(fd)) {
+        count(&control->hung);
+        while (on(&control->fsync_hangs)) {
+            usleep(10000);
+        }
+    }
     int millis = on(&control->fsync_millis);
     int error = on(&control->fsync_error);
     if ((millis == 0 && error == 0) || !is_ours(fd)) {
