@@ -29,7 +29,8 @@ class SlowDiskIT {
     private static final int CLIENTS = 8;
     private static final double MIN_RATIO = 0.8;
     private static final long MAX_GAP_MILLIS = 200;
-    private static final int SENDS_BESIDE_HANGING_DISK = 2_000;
+    private static final int STEPS_BESIDE_HANGING_DISK = 15;
+    private static final int SENDS_PER_STEP = 100;
 
     @RegisterExtension
     final Processes processes = new Processes();
@@ -69,10 +70,14 @@ class SlowDiskIT {
             await("a blocked fsync")
                     .atMost(NodeProcess.TIMEOUT)
                     .until(() -> disk.count(FaultyDisk.Count.HUNG_FSYNCS) > 0);
-            int before = load.count();
-            await("acknowledged sends beside the hanging disk")
-                    .atMost(NodeProcess.TIMEOUT)
-                    .until(load::count, count -> count >= before + SENDS_BESIDE_HANGING_DISK);
+            // In steps, so that the timeout bounds a standstill and not the rate.
+            for (int step = 0; step < STEPS_BESIDE_HANGING_DISK; step++) {
+                int wanted = load.count() + SENDS_PER_STEP;
+                await("acknowledged sends beside the hanging disk")
+                        .atMost(NodeProcess.TIMEOUT)
+                        .pollInterval(Duration.ofMillis(10))
+                        .until(load::count, count -> count >= wanted);
+            }
         }
 
         // With another member gone, nothing commits unless this one has caught up.
