@@ -584,6 +584,17 @@
     <profile>
       <!-- Error Prone on all code and NullAway on the main code. They triple the compile time, so only .ci/run uses them. -->
       <id>lint</id>
+      <properties>
+        <!-- Checks that do not fit tests:
+             FutureReturnValueIgnored: a test often starts a call to observe its effects, not its result.
+             EnumOrdinal: simulations draw constants by index.
+             StringSplitter: tests split their own fixed input.
+             AddressSelection: tests mean exactly the loopback address that they name.
+             StringConcatToTextBlock: the exact line ends of a protocol are easier to see as escapes.
+             ImmutableEnumChecker: tables of mutants and faults are enums that hold lambdas.
+             NonApiType, MissingSummary: tests have neither an API nor published Javadoc. -->
+        <lint.off.in.tests>-Xep:FutureReturnValueIgnored:OFF -Xep:EnumOrdinal:OFF -Xep:StringSplitter:OFF -Xep:AddressSelection:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ImmutableEnumChecker:OFF -Xep:NonApiType:OFF -Xep:MissingSummary:OFF</lint.off.in.tests>
+      </properties>
       <build>
         <pluginManagement>
           <plugins>
@@ -622,7 +633,7 @@
                     <compilerArgs combine.children="append">
                       <arg>-XDcompilePolicy=simple</arg>
                       <arg>--should-stop=ifError=FLOW</arg>
-                      <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
+                      <arg>-Xplugin:ErrorProne ${lint.off.in.tests} -Xep:NullAway:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftqueue</arg>
                     </compilerArgs>
                   </configuration>
                 </execution>

@@ -13,8 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("deterministic")
 class JobOptionsTest {
-    private static final Throwable FAILURE = new IllegalStateException();
-
     @ParameterizedTest
     @CsvSource({
         "10/s,10/s",
@@ -42,7 +40,8 @@ class JobOptionsTest {
         Backoff backoff = Backoff.exponential(Duration.ofSeconds(1), Duration.ofSeconds(5));
 
         assertThat(IntStream.of(1, 2, 3, 4, 1_000_000)
-                        .mapToObj(count -> backoff.delay(count, FAILURE).toSeconds()))
+                        .mapToObj(count -> backoff.delay(count, new IllegalStateException())
+                                .toSeconds()))
                 .containsExactly(1L, 2L, 4L, 5L, 5L);
     }
 
@@ -51,7 +50,8 @@ class JobOptionsTest {
         Backoff backoff = Backoff.steps(Duration.ZERO, Duration.ofSeconds(9));
 
         assertThat(IntStream.of(1, 2, 3)
-                        .mapToObj(count -> backoff.delay(count, FAILURE).toSeconds()))
+                        .mapToObj(count -> backoff.delay(count, new IllegalStateException())
+                                .toSeconds()))
                 .containsExactly(0L, 9L, 9L);
         assertThatIllegalArgumentException().isThrownBy(Backoff::steps);
         assertThatIllegalArgumentException().isThrownBy(() -> Backoff.fixed(Duration.ofSeconds(-1)));

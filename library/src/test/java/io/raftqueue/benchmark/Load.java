@@ -1,6 +1,7 @@
 package io.raftqueue.benchmark;
 
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -119,7 +120,8 @@ public final class Load {
     private void recordGap(long nanos) {
         longestGap.accumulate(nanos);
         if (nanos > REPORT_GAP_NANOS) {
-            System.out.printf("no response for %d ms until %s%n", nanos / 1_000_000, LocalTime.now());
+            System.out.printf(
+                    "no response for %d ms until %s%n", nanos / 1_000_000, LocalTime.now(ZoneId.systemDefault()));
         }
     }
 }

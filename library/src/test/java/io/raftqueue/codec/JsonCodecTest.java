@@ -62,6 +62,7 @@ class JsonCodecTest {
     }
 
     static final class Broken extends Order {
+        @SuppressWarnings("DoNotCallSuggester") // Jackson calls it
         public String getLazy() {
             throw new IllegalStateException("no session");
         }

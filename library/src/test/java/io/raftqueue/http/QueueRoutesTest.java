@@ -1,5 +1,6 @@
 package io.raftqueue.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -102,8 +103,7 @@ class QueueRoutesTest {
     void largeMessagesRoundTrip() throws IOException {
         String text = "h\u00e9 \"\\ \n\u0001 \ud83d\ude00".repeat(20_000);
         byte[] bytes = text.getBytes(StandardCharsets.UTF_16BE);
-        RawHttp.once(
-                http.address(), "POST /queues/q/messages HTTP/1.1", List.of(), text.getBytes(StandardCharsets.UTF_8));
+        RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", List.of(), text.getBytes(UTF_8));
         RawHttp.once(http.address(), "POST /queues/q/messages HTTP/1.1", List.of("Content-Type: image/png"), bytes);
         for (String line : List.of("GET /queues/q/messages", "POST /queues/q/receive?max=2")) {
             JsonNode messages = new ObjectMapper()
@@ -129,7 +129,7 @@ class QueueRoutesTest {
     void nonJsonIsReturnedAsBase64() throws IOException {
         var body = new byte[] {(byte) 0xff, 0, 1};
         RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), body);
-        RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), "hi".getBytes());
+        RawHttp.once(http.address(), "POST /queues/default/messages HTTP/1.1", List.of(), "hi".getBytes(UTF_8));
 
         // The message is never dropped: /recieve also returns it with its content type.
         assertThat(request("GET /recieve", List.of(), null).text())
@@ -245,10 +245,6 @@ class QueueRoutesTest {
     }
 
     private RawHttp.RawResponse request(String line, List<String> headers, String body) throws IOException {
-        return RawHttp.once(
-                http.address(),
-                line + " HTTP/1.1",
-                headers,
-                body == null ? null : body.getBytes(StandardCharsets.UTF_8));
+        return RawHttp.once(http.address(), line + " HTTP/1.1", headers, body == null ? null : body.getBytes(UTF_8));
     }
 }

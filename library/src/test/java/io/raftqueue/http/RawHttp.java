@@ -19,6 +19,7 @@ public final class RawHttp implements AutoCloseable {
     private final InputStream in;
 
     /** A response, with its head as received. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
     public record RawResponse(int status, List<String> head, byte[] body) {
         public String text() {
             return new String(body, StandardCharsets.UTF_8);

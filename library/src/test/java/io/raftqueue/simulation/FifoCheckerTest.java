@@ -154,16 +154,19 @@ class FifoCheckerTest {
         }
         time += 1000;
         for (int value = 1001; value <= 1004; value++) {
-            checker.sent(value, time++, time++);
+            checker.sent(value, time, time + 1);
+            time += 2;
             queue.add((long) value);
         }
         if (fault == 4) {
-            checker.foundEmpty(time++, time++);
+            checker.foundEmpty(time, time + 1);
+            time += 2;
         }
         while (!queue.isEmpty()) {
             out.add(new long[] {queue.remove(), time++, time++});
         }
-        checker.foundEmpty(time++, time++);
+        checker.foundEmpty(time, time + 1);
+        time += 2;
         if (fault == 1) {
             out.remove(random.nextInt(out.size()));
         } else if (fault == 2) {

@@ -23,6 +23,7 @@ public final class Prerequisites {
     }
 
     /** Skips or fails the current test; never returns. */
+    @SuppressWarnings("TypeParameterUnusedInFormals") // no value is ever cast
     public static <T> T missing(String prerequisite) {
         failInCi(System.getenv(), prerequisite);
         return abort("missing: " + prerequisite);

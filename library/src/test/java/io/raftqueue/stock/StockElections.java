@@ -36,7 +36,7 @@ final class StockElections {
         LogEntries entries = new LogEntries().add(new LogEntry(1, NumberListStateMachine.command(7)));
         return new ObjectMessage(null, entries) {
             @Override
-            @SuppressWarnings("unchecked")
+            @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the signature is that of JGroups
             public <T> T getObject() {
                 meanwhile.run();
                 return (T) entries;

@@ -1,5 +1,6 @@
 package io.raftqueue.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.RaftNode;
@@ -61,7 +62,7 @@ class CertsCommandTest {
         String text = Files.readString(file(name));
         return (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(
-                        text.substring(text.indexOf("-----BEGIN CERTIFICATE")).getBytes()));
+                        text.substring(text.indexOf("-----BEGIN CERTIFICATE")).getBytes(UTF_8)));
     }
 
     @Test
@@ -123,7 +124,7 @@ class CertsCommandTest {
                         .toList())
                 .redirectErrorStream(true)
                 .start();
-        String printed = new String(process.getInputStream().readAllBytes());
+        String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(printed).isZero();
         return printed;
     }
@@ -203,7 +204,7 @@ class CertsCommandTest {
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .start();
-        String printed = new String(shell.getInputStream().readAllBytes());
+        String printed = new String(shell.getInputStream().readAllBytes(), UTF_8);
 
         assertThat(shell.waitFor()).as(printed).isZero();
         try (RaftNode node = RaftNode.builder()

@@ -31,14 +31,14 @@ class FaultyDiskIT {
     private ThreeNodeCluster cluster;
     private CheckedClients clients;
 
-    enum Error {
+    enum DiskError {
         WRITE(FaultyDisk::failWrites, Count.FAILED_WRITES),
         FSYNC(FaultyDisk::failFsync, Count.FAILED_FSYNCS);
 
         private final Consumer<FaultyDisk> inject;
         private final Count count;
 
-        Error(Consumer<FaultyDisk> inject, Count count) {
+        DiskError(Consumer<FaultyDisk> inject, Count count) {
             this.inject = inject;
             this.count = count;
         }
@@ -63,7 +63,8 @@ class FaultyDiskIT {
         await("sends succeed").atMost(NodeProcess.TIMEOUT).until(() -> clients.acknowledged() > before + count);
     }
 
-    private void assertOnlyFaultyNodeExits(ToIntFunction<ThreeNodeCluster> selectNode, Error error) throws Exception {
+    private void assertOnlyFaultyNodeExits(ToIntFunction<ThreeNodeCluster> selectNode, DiskError error)
+            throws Exception {
         startCluster();
         int node = selectNode.applyAsInt(cluster);
         NodeProcess failing = cluster.node(node);
@@ -88,23 +89,23 @@ class FaultyDiskIT {
         System.out.println(error + " on " + ThreeNodeCluster.id(node) + ": " + clients);
     }
 
-    static List<Error> errorsOfAFollower() {
-        return ALL ? List.of(Error.values()) : List.of(Error.WRITE);
+    static List<DiskError> errorsOfAFollower() {
+        return ALL ? List.of(DiskError.values()) : List.of(DiskError.WRITE);
     }
 
-    static List<Error> errorsOfALeader() {
-        return ALL ? List.of(Error.values()) : List.of(Error.FSYNC);
+    static List<DiskError> errorsOfALeader() {
+        return ALL ? List.of(DiskError.values()) : List.of(DiskError.FSYNC);
     }
 
     @ParameterizedTest
     @MethodSource("errorsOfAFollower")
-    void followerWithDiskErrorsExitsWithClearMessage(Error error) throws Exception {
+    void followerWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
         assertOnlyFaultyNodeExits(cluster -> (cluster.leader() + 1) % 3, error);
     }
 
     @ParameterizedTest
     @MethodSource("errorsOfALeader")
-    void leaderWithDiskErrorsExitsWithClearMessage(Error error) throws Exception {
+    void leaderWithDiskErrorsExitsWithClearMessage(DiskError error) throws Exception {
         assertOnlyFaultyNodeExits(ThreeNodeCluster::leader, error);
     }
 

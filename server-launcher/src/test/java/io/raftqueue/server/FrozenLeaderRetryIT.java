@@ -51,7 +51,7 @@ class FrozenLeaderRetryIT {
     private static final int ROUNDS = Integer.getInteger("queue.drill.rounds", 2);
     private static final long SEED = Long.getLong("queue.seed", 1);
     private static final Duration SHORT = Duration.ofMillis(300);
-    private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration LONG = Duration.ofMinutes(1);
 
     /** How long after a request's timeout the HTTP server stops waiting for the library. */
     private static final Duration HTTP_GRACE = Duration.ofSeconds(5);

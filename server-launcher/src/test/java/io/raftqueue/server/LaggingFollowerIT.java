@@ -54,7 +54,7 @@ class LaggingFollowerIT {
             long restartedAt = System.nanoTime();
             cluster.start(down);
             await("the follower reaches the leader's commit index")
-                    .atMost(Duration.ofSeconds(120))
+                    .atMost(Duration.ofMinutes(2))
                     .pollInterval(Duration.ofMillis(20))
                     .until(() -> {
                         long committed = index(cluster.node(leader), "commit_index");

@@ -125,7 +125,7 @@ class ManyLongPollsIT {
         for (SelectionKey key : selector.selectedKeys()) {
             ByteBuffer read = ((Client) key.attachment()).read;
             int count = ((SocketChannel) key.channel()).read(read);
-            String text = new String(read.array(), 0, read.position(), StandardCharsets.US_ASCII);
+            String text = new String(read.array(), read.arrayOffset(), read.position(), StandardCharsets.US_ASCII);
             assertThat(count).as("truncated response: %s", text).isNotNegative();
             if (text.endsWith("]}\n")) {
                 assertThat(text).startsWith("HTTP/1.1 200");

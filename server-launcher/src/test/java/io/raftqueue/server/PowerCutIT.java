@@ -92,7 +92,7 @@ class PowerCutIT {
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).post("/snapshot", "").status()).isEqualTo(204);
         }
-        long millis = 5_000 + random.nextInt(3_000);
+        long millis = 5_000L + random.nextInt(3_000);
         pause(millis);
         return millis;
     }

@@ -36,6 +36,7 @@ import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.scheduling.annotation.Async;
 
 /** What a listener may look like, and what it receives. */
+@SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the starter finds listeners by reflection
 class QueueListenerTest {
     @RegisterExtension
     final Applications applications = new Applications();

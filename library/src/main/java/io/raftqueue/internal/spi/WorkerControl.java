@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /** What the {@code work} command needs from the workers of a client. */
 public interface WorkerControl {
-    /** @param queue a queue of this library's client or node */
+    /** Returns the control for a queue of this library's client or node. */
     static WorkerControl of(RaftQueue<?> queue) {
         return (WorkerControl) queue.node();
     }

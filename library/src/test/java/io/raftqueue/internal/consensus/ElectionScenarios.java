@@ -1,6 +1,6 @@
 package io.raftqueue.internal.consensus;
 
-import static io.raftqueue.internal.consensus.ReplicationScenarios.from;
+import static io.raftqueue.internal.consensus.ReplicationScenarios.envelope;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayDeque;
@@ -63,7 +63,7 @@ final class ElectionScenarios {
         SimulatedServer b = c.server(1);
         c.elect(a);
         long x = c.propose(a);
-        b.receive(from(b, c.server(2).incarnation, new RaftMessage.VoteRequest(3, x - 1, 2, true)));
+        b.receive(envelope(b, c.server(2).incarnation, new RaftMessage.VoteRequest(3, x - 1, 2, true)));
         b.flush();
         assertThat(b.storage.votedFor()).isEqualTo(c.server(2).incarnation);
         c.deliverOne(0, 1); // x, from the leader of term 2
@@ -127,8 +127,8 @@ final class ElectionScenarios {
         SimulatedServer a = c.server(0);
         SimulatedServer b = c.server(1);
         c.elect(a);
-        b.receive(from(b, c.server(2).incarnation, new RaftMessage.VoteRequest(7, 99, 6, true)));
-        b.receive(from(b, a.incarnation, new RaftMessage.Heartbeat(2, 99, 2, 0)));
+        b.receive(envelope(b, c.server(2).incarnation, new RaftMessage.VoteRequest(7, 99, 6, true)));
+        b.receive(envelope(b, a.incarnation, new RaftMessage.Heartbeat(2, 99, 2, 0)));
         b.flush();
         assertThat(b.consensus.term()).isEqualTo(7);
         assertThat(b.consensus.leader()).isNull();
@@ -140,27 +140,27 @@ final class ElectionScenarios {
         UUID b = c.server(1).incarnation;
         c.now += 2500 * SimulatedCluster.MILLI;
         a.tick();
-        a.receive(from(a, b, new RaftMessage.PreVoteResponse(1, 2, true)));
+        a.receive(envelope(a, b, new RaftMessage.PreVoteResponse(1, 2, true)));
         assertThat(a.consensus.role()).isEqualTo(RaftRole.CANDIDATE);
         c.now += 2500 * SimulatedCluster.MILLI;
         a.tick();
-        a.receive(from(a, b, new RaftMessage.PreVoteResponse(2, 3, true)));
+        a.receive(envelope(a, b, new RaftMessage.PreVoteResponse(2, 3, true)));
         assertThat(a.consensus.term()).isEqualTo(3);
-        a.receive(from(a, b, new RaftMessage.VoteResponse(2, true)));
+        a.receive(envelope(a, b, new RaftMessage.VoteResponse(2, true)));
         assertThat(a.consensus.role()).as("role after a late vote of term 2").isEqualTo(RaftRole.CANDIDATE);
-        a.receive(from(a, b, new RaftMessage.VoteResponse(3, true)));
+        a.receive(envelope(a, b, new RaftMessage.VoteResponse(3, true)));
         assertThat(a.consensus.role()).isEqualTo(RaftRole.LEADER);
     }
 
     private static void voteSurvivesACrash(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
-        a.receive(from(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
+        a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         a.flush();
         a.crash();
         a.start();
         c.network.drop(0, 2);
-        a.receive(from(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
+        a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         assertThat(c.network.link(0, 2))
                 .extracting(e -> e.message())
                 .containsExactly(new RaftMessage.VoteResponse(5, false));
@@ -170,8 +170,8 @@ final class ElectionScenarios {
     private static void oneVote(RaftRules rules) {
         SimulatedCluster c = SimulatedCluster.of(3, rules);
         SimulatedServer a = c.server(0);
-        a.receive(from(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
-        a.receive(from(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
+        a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
+        a.receive(envelope(a, c.server(2).incarnation, new RaftMessage.VoteRequest(5, 9, 4, false)));
         assertThat(c.network.link(0, 1)).extracting(e -> e.message()).contains(new RaftMessage.VoteResponse(5, true));
         assertThat(c.network.link(0, 2)).extracting(e -> e.message()).contains(new RaftMessage.VoteResponse(5, false));
     }
@@ -216,8 +216,8 @@ final class ElectionScenarios {
         c.run(20_000);
         assertThat(a.consensus.term()).as("term after 20 s of pre-votes").isEqualTo(term);
         UUID removed = new UUID(9, 9);
-        c.server(1).receive(from(c.server(1), removed, new RaftMessage.VoteRequest(99, 99, 98, false)));
-        a.receive(from(a, removed, new RaftMessage.VoteRequest(99, 99, 98, false)));
+        c.server(1).receive(envelope(c.server(1), removed, new RaftMessage.VoteRequest(99, 99, 98, false)));
+        a.receive(envelope(a, removed, new RaftMessage.VoteRequest(99, 99, 98, false)));
         assertThat(a.leads()).isTrue();
         assertThat(a.consensus.term()).isEqualTo(term);
     }

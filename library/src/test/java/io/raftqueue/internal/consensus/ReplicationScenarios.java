@@ -101,10 +101,10 @@ final class ReplicationScenarios {
         UUID two = c.server(2).incarnation;
         Entry x = entry(2, 2, 'x');
         Entry old = entry(3, 2, 'o');
-        f.receive(from(f, one, new RaftMessage.AppendRequest(2, 1, 1, 0, 0, List.of(x, old))));
+        f.receive(envelope(f, one, new RaftMessage.AppendRequest(2, 1, 1, 0, 0, List.of(x, old))));
         Entry y = entry(3, 3, 'y');
         Entry z = entry(4, 3, 'z');
-        f.receive(from(f, two, new RaftMessage.AppendRequest(3, 1, 1, 4, 0, List.of(x, y, z))));
+        f.receive(envelope(f, two, new RaftMessage.AppendRequest(3, 1, 1, 4, 0, List.of(x, y, z))));
         f.storage.sync();
         f.consensus.durableAdvanced(f.now());
         assertThat(f.storage.entries(2, f.storage.lastIndex(), 1000)).containsExactly(x, y, z);
@@ -121,7 +121,7 @@ final class ReplicationScenarios {
                 SimulatedQueue.command(SimulatedQueue.SEND, tag, (int) index, index * 100 + tag));
     }
 
-    static Envelope from(SimulatedServer to, UUID sender, RaftMessage m) {
+    static Envelope envelope(SimulatedServer to, UUID sender, RaftMessage m) {
         return new Envelope(SimulatedCluster.CLUSTER, sender, to.incarnation, m);
     }
 
@@ -220,7 +220,7 @@ final class ReplicationScenarios {
         long last = a.storage.lastIndex();
         byte[] command = SimulatedQueue.command(SimulatedQueue.SEND, 1, 1, 1);
         a.consensus.propose(command, a.now());
-        a.receive(from(a, c.server(1).incarnation, new RaftMessage.Heartbeat(9, 1, 0, 0)));
+        a.receive(envelope(a, c.server(1).incarnation, new RaftMessage.Heartbeat(9, 1, 0, 0)));
         assertThat(a.consensus.propose(command, a.now())).isZero();
         a.flush();
         assertThat(a.storage.lastIndex())

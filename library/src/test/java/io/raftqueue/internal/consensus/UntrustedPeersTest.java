@@ -50,7 +50,7 @@ class UntrustedPeersTest {
     private void broadcast(UUID from, RaftMessage message) {
         for (SimulatedServer to : cluster.servers) {
             if (!to.incarnation.equals(from)) {
-                to.receive(ReplicationScenarios.from(to, from, message));
+                to.receive(ReplicationScenarios.envelope(to, from, message));
                 to.flush();
             }
         }
@@ -109,7 +109,7 @@ class UntrustedPeersTest {
         cluster.elect(leader);
         for (RaftMessage message : allMessages(leader.consensus.term(), Long.MAX_VALUE)) {
             if (message instanceof Heartbeat || message instanceof AppendRequest) {
-                follower.receive(ReplicationScenarios.from(follower, leader.incarnation, message));
+                follower.receive(ReplicationScenarios.envelope(follower, leader.incarnation, message));
                 follower.flush();
             }
         }
@@ -127,9 +127,9 @@ class UntrustedPeersTest {
                     new Entry(last + 1, terms[0], false, 0, new byte[8]),
                     new Entry(last + 2, terms[1], false, 0, new byte[8]));
             AppendRequest request = new AppendRequest(term, last, follower.storage.termAt(last), 0, 0, entries);
-            follower.receive(ReplicationScenarios.from(follower, leader.incarnation, request));
+            follower.receive(ReplicationScenarios.envelope(follower, leader.incarnation, request));
             AppendRequest hole = new AppendRequest(term, last + 5, -1, 0, 0, entries);
-            follower.receive(ReplicationScenarios.from(follower, leader.incarnation, hole));
+            follower.receive(ReplicationScenarios.envelope(follower, leader.incarnation, hole));
             follower.flush();
             assertThat(follower.storage.lastIndex()).isEqualTo(last);
         }
@@ -141,9 +141,9 @@ class UntrustedPeersTest {
         long term = follower.consensus.term();
         broadcast(UNKNOWN_PEER, new Heartbeat(term + 1, 1, 0, 0));
         assertThat(follower.consensus.leader()).isEqualTo(UNKNOWN_PEER);
-        follower.receive(ReplicationScenarios.from(follower, leader.incarnation, new Heartbeat(term + 1, 1, 0, 0)));
+        follower.receive(ReplicationScenarios.envelope(follower, leader.incarnation, new Heartbeat(term + 1, 1, 0, 0)));
         assertThat(follower.consensus.leader()).isEqualTo(leader.incarnation);
-        follower.receive(ReplicationScenarios.from(follower, UNKNOWN_PEER, new Heartbeat(term + 1, 1, 0, 0)));
+        follower.receive(ReplicationScenarios.envelope(follower, UNKNOWN_PEER, new Heartbeat(term + 1, 1, 0, 0)));
         assertThat(follower.consensus.leader()).isEqualTo(leader.incarnation);
     }
 }

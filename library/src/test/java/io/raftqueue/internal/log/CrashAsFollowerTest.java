@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 @Tag("campaign")
 class CrashAsFollowerTest {
     private static final int STEPS = 45;
-    private static final Runnable NOTHING = () -> {};
 
     private static SimulatedDisk afterCrash(SimulatedDisk disk, int pattern, long seed) {
         Random random = new Random(seed);
@@ -32,14 +31,14 @@ class CrashAsFollowerTest {
         for (long seed = 1; seed <= 3; seed++) {
             SimulatedDisk reference = new SimulatedDisk();
             FollowerRun faultFree = new FollowerRun(seed);
-            faultFree.run(reference, STEPS, NOTHING);
+            faultFree.run(reference, STEPS, () -> {});
             truncations += faultFree.truncations;
             installs += faultFree.installs;
             for (long n = 1; n <= reference.operations(); n++) {
                 SimulatedDisk disk = new SimulatedDisk().faultIn(n, Fault.POWER_CUT);
                 FollowerRun run = new FollowerRun(seed);
                 try {
-                    run.run(disk, STEPS, NOTHING);
+                    run.run(disk, STEPS, () -> {});
                 } catch (SimulatedDisk.PowerCut stopped) {
                     assertThat(stopped).hasMessageContaining("operation " + n);
                 }
@@ -74,7 +73,7 @@ class CrashAsFollowerTest {
         int cutLater = 0;
         for (long seed = 11; seed <= 12; seed++) {
             SimulatedDisk reference = new SimulatedDisk();
-            new FollowerRun(seed).run(reference, STEPS, NOTHING);
+            new FollowerRun(seed).run(reference, STEPS, () -> {});
             for (long n = 1; n <= reference.operations(); n++) {
                 long faultAt = n;
                 SimulatedDisk disk = new SimulatedDisk().faultIn(faultAt, fault);

@@ -22,7 +22,6 @@ class CrashWithMessagesTest {
     private static final class Run {
         final List<byte[]> stateAfter = new ArrayList<>(List.of(new byte[0]));
         long durable;
-        boolean failed;
 
         void execute(SimulatedDisk disk, long seed) {
             LogFixture f = LogFixture.open(disk, LogFixture.SMALL, LogQueueModel.BODIES);
@@ -36,7 +35,6 @@ class CrashWithMessagesTest {
                         model.step(random);
                     }
                 } catch (NoSpaceException rejected) {
-                    failed = true;
                     return;
                 } finally {
                     // An entry that was being written at the crash may survive, so its resulting state is recorded too.
@@ -93,7 +91,7 @@ class CrashWithMessagesTest {
                 Random random = new Random(n);
                 int kept = pattern;
                 SimulatedDisk crashed =
-                        disk.crash(i -> kept == 1 || kept == 2 && random.nextBoolean() || kept == 3 && i > 0);
+                        disk.crash(i -> kept == 1 || (kept == 2 && random.nextBoolean()) || (kept == 3 && i > 0));
                 check(crashed, run, fault + " seed " + seed + " operation " + n + " pattern " + pattern);
             }
         }

@@ -33,7 +33,7 @@ class FullFileSystemsTest {
                 model.take(1 + i % 3, 1);
                 model.log.sync();
             } catch (NoSpaceException full) {
-                continue; // retry
+                // the next attempt may find space
             }
         }
     }

@@ -40,7 +40,7 @@ class LargeBatchesTest {
             List<Thread> threads = new ArrayList<>();
             for (int i = 0; i < 32; i++) {
                 CountDownLatch read = new CountDownLatch(1);
-                long queue = 1 + i % 2;
+                long queue = 1L + i % 2;
                 long id = 1 + i * 450L;
                 Thread thread = new Thread(() -> {
                     f.log.body(queue, id);

@@ -172,7 +172,7 @@ class MessagesAndSnapshotsTest {
         }
         long full = f.log.lastIndex();
         f.log.append(List.of(new Entry(full + 1, 1, false, 60, new byte[700])));
-        assertThat(f.log.sizeInBytes()).isEqualTo(2 * LogFixture.SMALL.segmentBytes());
+        assertThat(f.log.sizeInBytes()).isEqualTo(2L * LogFixture.SMALL.segmentBytes());
         model.snapshot();
         f.log.truncateFrom(full + 1);
         f.log.sync();

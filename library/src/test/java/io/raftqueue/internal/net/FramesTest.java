@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,7 +45,7 @@ public class FramesTest {
     @Test
     void greetingCarriesProcessIdAndVersion() throws IOException {
         assertThat(Frames.readGreeting(in(Frames.greeting(-7)))).isEqualTo(-7);
-        assertThatThrownBy(() -> Frames.readGreeting(in("GET / HTTP/1.1".getBytes())))
+        assertThatThrownBy(() -> Frames.readGreeting(in("GET / HTTP/1.1".getBytes(UTF_8))))
                 .hasMessage("not a RaftQueue peer");
         byte[] newer = Frames.greeting(1);
         newer[3]++;

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -80,7 +81,7 @@ class LinkOverTlsTest {
     void plaintextConnectionIsUpgradedWithoutTruncatingFrames() throws Exception {
         byte[] large = new byte[1 << 20];
         link.send(large);
-        link.send("next".getBytes());
+        link.send("next".getBytes(UTF_8));
         try (Socket attempt = member.accept()) {
             assertThat(attempt.getInputStream().read()).isEqualTo(TLS_HANDSHAKE);
         }
@@ -100,20 +101,20 @@ class LinkOverTlsTest {
             assertThat(FramesTest.read(in)).isEqualTo(large);
             assertThat(in.read()).as("the end of the plain connection").isEqualTo(-1);
         }
-        assertThat(new String(FramesTest.read(secure))).isEqualTo("next");
+        assertThat(new String(FramesTest.read(secure), UTF_8)).isEqualTo("next");
     }
 
     /** Members may have moved, so that another one now has this address. */
     @Test
     void frameForOneMemberIsNotSentToAnother() throws Exception {
-        link.send(ByteParts.of("for node03".getBytes()), "node03");
-        link.send(ByteParts.of("for node02".getBytes()), "node02");
-        link.send(ByteParts.of("for anybody".getBytes()), null);
-        link.send(ByteParts.of("for node03 again".getBytes()), "node03");
+        link.send(ByteParts.of("for node03".getBytes(UTF_8)), "node03");
+        link.send(ByteParts.of("for node02".getBytes(UTF_8)), "node02");
+        link.send(ByteParts.of("for anybody".getBytes(UTF_8)), null);
+        link.send(ByteParts.of("for node03 again".getBytes(UTF_8)), "node03");
         try (Socket socket = member.accept()) {
             DataInputStream in = overTls(socket);
-            assertThat(new String(FramesTest.read(in))).isEqualTo("for node02");
-            assertThat(new String(FramesTest.read(in))).isEqualTo("for anybody");
+            assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("for node02");
+            assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("for anybody");
             await().until(() -> String.valueOf(link.connectionProblem())
                     .equals("the certificate there is not that of node03: urn:raftqueue:shop:node02"));
         }
@@ -128,10 +129,10 @@ class LinkOverTlsTest {
             frames.add(new byte[1 + random.nextInt(5_000) + (i % 50 == 40 ? 300_000 : 0)]);
             random.nextBytes(frames.get(i));
         }
-        link.send("first".getBytes());
+        link.send("first".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
             DataInputStream in = overTls(socket);
-            assertThat(FramesTest.read(in)).isEqualTo("first".getBytes());
+            assertThat(FramesTest.read(in)).isEqualTo("first".getBytes(UTF_8));
             for (int from = 0; from < frames.size(); from += 50) {
                 List<byte[]> unread = frames.subList(from, from + 50);
                 unread.forEach(link::send);
@@ -146,13 +147,13 @@ class LinkOverTlsTest {
     @Test
     void reconnectingToWrongMemberKeepsReportingTheProblem() throws Exception {
         var fastPolling = await().pollInterval(Duration.ofMillis(5));
-        link.send(ByteParts.of("for node03".getBytes()), "node03");
+        link.send(ByteParts.of("for node03".getBytes(UTF_8)), "node03");
         try (Socket first = member.accept()) {
             overTls(first);
             fastPolling.until(() -> link.connectionProblem() != null);
         }
         fastPolling.until(() -> !link.connected());
-        link.send(ByteParts.of("for node03".getBytes()), "node03");
+        link.send(ByteParts.of("for node03".getBytes(UTF_8)), "node03");
         try (Socket second = member.accept()) {
             overTls(second);
             fastPolling

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,7 +44,7 @@ class PeerConnectionsTest {
     private final List<Long> greeted = new CopyOnWriteArrayList<>();
     private final AtomicInteger failedThreadStarts = new AtomicInteger();
     private volatile CompletableFuture<Void> disk = CompletableFuture.completedFuture(null);
-    private volatile int threadStartsToFail;
+    private final AtomicInteger threadStartsToFail = new AtomicInteger();
     private PeerConnections connections;
     private PeerPort.Listener listener;
     private int port;
@@ -86,8 +87,7 @@ class PeerConnectionsTest {
     }
 
     private void start(Thread thread) {
-        if (threadStartsToFail > 0) {
-            threadStartsToFail--;
+        if (threadStartsToFail.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
             failedThreadStarts.incrementAndGet();
             throw new OutOfMemoryError("unable to create native thread");
         }
@@ -102,7 +102,7 @@ class PeerConnectionsTest {
 
     @Test
     void reconnectSucceedsOnceThreadsAreAvailable() throws IOException {
-        threadStartsToFail = 1;
+        threadStartsToFail.set(1);
         try (Socket refused = dial(1)) {
             await().until(() -> failedThreadStarts.get() == 1);
             try (Socket accepted = dial(2)) {
@@ -193,13 +193,13 @@ class PeerConnectionsTest {
     void failedThreadStartDropsOnlyThatFrame() throws IOException {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + member.getLocalPort();
-            threadStartsToFail = 1;
-            connections.send(to, null, ByteParts.of("lost".getBytes()), false);
-            connections.send(to, null, ByteParts.of("sent".getBytes()), false);
+            threadStartsToFail.set(1);
+            connections.send(to, null, ByteParts.of("lost".getBytes(UTF_8)), false);
+            connections.send(to, null, ByteParts.of("sent".getBytes(UTF_8)), false);
             try (Socket socket = member.accept()) {
                 var in = new DataInputStream(socket.getInputStream());
                 Frames.readGreeting(in);
-                assertThat(new String(FramesTest.read(in))).isEqualTo("sent");
+                assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("sent");
             }
         }
     }
@@ -207,11 +207,11 @@ class PeerConnectionsTest {
     /** Heartbeats are sent many times a second, and connections arrive all the time. */
     @Test
     void threadExhaustionDoesNotFloodLog() throws IOException {
-        threadStartsToFail = Integer.MAX_VALUE;
+        threadStartsToFail.set(Integer.MAX_VALUE);
         try (var sending = new LoggedLines(PeerConnections.class);
                 var accepting = new LoggedLines(PeerPort.class)) {
             for (int i = 0; i < 100; i++) {
-                connections.send(NOBODY, null, ByteParts.of("lost".getBytes()), false);
+                connections.send(NOBODY, null, ByteParts.of("lost".getBytes(UTF_8)), false);
             }
             failedThreadStarts.set(0);
             for (int i = 1; i <= 3; i++) {
@@ -230,17 +230,17 @@ class PeerConnectionsTest {
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
             String to = "localhost:" + member.getLocalPort();
-            connections.send(to, null, ByteParts.of("data".getBytes()), true);
+            connections.send(to, null, ByteParts.of("data".getBytes(UTF_8)), true);
             try (Socket data = member.accept()) {
                 var dataIn = new DataInputStream(data.getInputStream());
                 Frames.readGreeting(dataIn);
-                assertThat(new String(FramesTest.read(dataIn))).isEqualTo("data");
-                connections.sendPresence(to, null, ByteParts.of("up".getBytes()));
+                assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("data");
+                connections.sendPresence(to, null, ByteParts.of("up".getBytes(UTF_8)));
                 try (Socket other = member.accept()) {
                     var otherIn = new DataInputStream(other.getInputStream());
                     Frames.readGreeting(otherIn);
-                    assertThat(new String(FramesTest.read(otherIn))).isEqualTo("up");
-                    assertThat(new String(FramesTest.read(dataIn))).isEqualTo("up");
+                    assertThat(new String(FramesTest.read(otherIn), UTF_8)).isEqualTo("up");
+                    assertThat(new String(FramesTest.read(dataIn), UTF_8)).isEqualTo("up");
                 }
             }
         }
@@ -250,11 +250,11 @@ class PeerConnectionsTest {
     @Test
     void responsesToNonMembersLeaveLinksForMembers() throws IOException {
         for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
-            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
         }
         try (ServerSocket member = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             member.setSoTimeout(60_000);
-            connections.send("localhost:" + member.getLocalPort(), null, ByteParts.of("sent".getBytes()), false);
+            connections.send("localhost:" + member.getLocalPort(), null, ByteParts.of("sent".getBytes(UTF_8)), false);
             try (Socket socket = member.accept()) {
                 assertThat(socket.isConnected()).isTrue();
             }
@@ -265,13 +265,13 @@ class PeerConnectionsTest {
     @Test
     void bogusAddressesDoNotBlockResponses() throws IOException {
         for (int port : FreePorts.of(2 * PeerConnections.MAX_LINKS)) {
-            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes()));
+            connections.sendToNonMember("localhost:" + port, ByteParts.of("answer".getBytes(UTF_8)));
         }
         try (ServerSocket newcomer = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
             String to = "localhost:" + newcomer.getLocalPort();
             newcomer.setSoTimeout(100);
             await().ignoreExceptions().until(() -> {
-                connections.sendToNonMember(to, ByteParts.of("answer".getBytes()));
+                connections.sendToNonMember(to, ByteParts.of("answer".getBytes(UTF_8)));
                 newcomer.accept().close();
                 return true;
             });

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -89,13 +90,13 @@ class PeerLinkTest {
     @Test
     void framesArriveInOrder() throws IOException {
         for (int i = 0; i < 1_000; i++) {
-            assertThat(link.send(("m" + i + " ".repeat(i)).getBytes())).isTrue();
+            assertThat(link.send(("m" + i + " ".repeat(i)).getBytes(UTF_8))).isTrue();
         }
         link.send(new byte[2 << 20]);
         try (Socket socket = member.accept()) {
             DataInputStream in = readGreeting(socket);
             for (int i = 0; i < 1_000; i++) {
-                assertThat(new String(FramesTest.read(in))).isEqualTo("m" + i + " ".repeat(i));
+                assertThat(new String(FramesTest.read(in), UTF_8)).isEqualTo("m" + i + " ".repeat(i));
             }
             assertThat(FramesTest.read(in)).hasSize(2 << 20);
         }
@@ -141,14 +142,14 @@ class PeerLinkTest {
 
     @Test
     void reconnectResolvesHostAgainAndDeliversNextFrame() throws IOException {
-        link.send("first".getBytes());
+        link.send("first".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("first");
+            assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("first");
         }
         await().until(() -> !link.connected());
-        link.send("again".getBytes());
+        link.send("again".getBytes(UTF_8));
         try (Socket socket = member.accept()) {
-            assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("again");
+            assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8)).isEqualTo("again");
         }
         assertThat(dialled.get(0)).isEqualTo(dialled.get(1)).isNotSameAs(dialled.get(1));
     }
@@ -222,14 +223,15 @@ class PeerLinkTest {
                 clock::get);
         starved.start(Thread::start);
         try {
-            starved.send("lost".getBytes());
+            starved.send("lost".getBytes(UTF_8));
             await().until(() -> dials.get() == 1);
             await().until(() -> {
-                starved.send("arrives".getBytes());
+                starved.send("arrives".getBytes(UTF_8));
                 return starved.connected();
             });
             try (Socket socket = member.accept()) {
-                assertThat(new String(FramesTest.read(readGreeting(socket)))).isEqualTo("arrives");
+                assertThat(new String(FramesTest.read(readGreeting(socket)), UTF_8))
+                        .isEqualTo("arrives");
             }
         } finally {
             starved.close();
@@ -243,7 +245,7 @@ class PeerLinkTest {
         assertThat(link.formatLevel()).as("before the first keepalive").isZero();
         for (int[] sentAndExpected :
                 new int[][] {{CommandCodec.LEVEL, CommandCodec.LEVEL}, {0, CommandCodec.LEVEL_1}}) {
-            link.send("who are you".getBytes());
+            link.send("who are you".getBytes(UTF_8));
             try (Socket socket = member.accept()) {
                 socket.getOutputStream().write(sentAndExpected[0]);
                 await().until(() -> link.formatLevel() == sentAndExpected[1]);

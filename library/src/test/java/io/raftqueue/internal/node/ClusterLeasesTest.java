@@ -103,7 +103,7 @@ class ClusterLeasesTest {
                 proceed.countDown();
             }
 
-            assertThat(entries).as("for four extensions of each").isLessThan(3 * workers);
+            assertThat(entries).as("for four extensions of each").isLessThan(3L * workers);
         }
     }
 

@@ -70,7 +70,7 @@ class WorkerControlTest extends SingleNodeTestBase {
             for (int round = 1; round <= 100; round++) {
                 var sent = queue.sendAllAsync(Collections.nCopies(8, "m"));
                 long startNanos = System.nanoTime();
-                while (System.nanoTime() - startNanos < round % 20 * 10_000) {
+                while (System.nanoTime() - startNanos < round % 20 * 10_000L) {
                     Thread.onSpinWait();
                 }
                 worker.pause();

@@ -471,7 +471,7 @@ class WorkerTest {
             });
             var sent = queue.sendAsync("m" + round);
             long started = System.nanoTime();
-            while (System.nanoTime() - started < round % 200 * 1_000) {
+            while (System.nanoTime() - started < round % 200 * 1_000L) {
                 Thread.onSpinWait();
             }
             worker.close();

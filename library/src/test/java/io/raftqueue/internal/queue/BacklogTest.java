@@ -90,14 +90,13 @@ class BacklogTest {
         ArrayDeque<long[]> reference = new ArrayDeque<>();
         Random random = new Random(8);
         long exactBytes = 0;
-        long sum = 0;
         for (int i = 0; i < 1_000_000; i++) {
             long[] message = {random.nextInt(1_000), 10L * i};
             reference.add(message);
             backlog.add(message[0], message[1], false);
             exactBytes += message[0];
         }
-        sum = exactBytes;
+        long sum = exactBytes;
         while (reference.size() > 1) {
             int count = Math.min(reference.size(), 1 + random.nextInt(5_000));
             for (int i = 0; i < count; i++) {
@@ -173,7 +172,7 @@ class BacklogTest {
             backlog.add(size, i, false);
         }
         while (!reference.isEmpty()) {
-            long maxBytes = 1_000_000 + random.nextInt(7_000_000);
+            long maxBytes = 1_000_000L + random.nextInt(7_000_000);
             long count = backlog.countFitting(1_000, maxBytes);
             long bytes = 0;
             for (int i = 0; i < count; i++) {

@@ -101,8 +101,8 @@ class CommandFuzzTest {
         }
         return new CommandBatch(
                 new UUID(random.nextLong(), random.nextLong()),
-                random.nextLong() >>> 1 + random.nextInt(60),
-                (random.nextLong() >>> 2 + random.nextInt(60)) + 1,
+                random.nextLong() >>> (1 + random.nextInt(60)),
+                (random.nextLong() >>> (2 + random.nextInt(60))) + 1,
                 commands);
     }
 
@@ -142,7 +142,7 @@ class CommandFuzzTest {
     }
 
     private static long number(Random random) {
-        return random.nextLong() >>> 1 + random.nextInt(60);
+        return random.nextLong() >>> (1 + random.nextInt(60));
     }
 
     private static MessageBody message(Random random) {
@@ -177,7 +177,7 @@ class CommandFuzzTest {
                     switch (random.nextInt(8)) {
                         case 0 -> new Result.Sent(random.nextInt(3), random.nextInt(3));
                         case 1 -> new Result.Taken(random.nextInt(2), random.nextInt(3), random.nextInt(3));
-                        case 2 -> new Result.Purged(random.nextLong() >>> 1 + random.nextInt(60));
+                        case 2 -> new Result.Purged(random.nextLong() >>> (1 + random.nextInt(60)));
                         case 3 -> new Result.Configured();
                         case 4 -> new Result.Deleted(random.nextBoolean());
                         case 5 ->

@@ -385,7 +385,8 @@ class ManyDeliveriesTest {
         long maxDuration = 1_000;
         int serial = 2;
         for (int delivery = 1; delivery < 20; delivery++) {
-            failAll(serial++, serial++);
+            failAll(serial, serial + 1);
+            serial += 2;
             List<Long> waits = state.messages("orders", Set.of(StoredState.DELAYED), 0, 50).stream()
                     .map(message -> message.until() - time)
                     .toList();
@@ -394,7 +395,8 @@ class ManyDeliveriesTest {
             time += maxDuration;
             maxDuration = Math.min(2 * maxDuration, 300_000);
         }
-        failAll(serial++, serial++);
+        failAll(serial, serial + 1);
+        serial += 2;
         assertThat(state.messages("orders", StoredState.DEAD, 0, 100))
                 .hasSize(50)
                 .allMatch(message -> message.state() == StoredState.FAILED && message.deliveries() == 20);

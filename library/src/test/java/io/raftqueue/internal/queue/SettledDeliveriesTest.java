@@ -61,7 +61,7 @@ class SettledDeliveriesTest {
             int pause = random.nextInt(2) == 0 ? 20_000 : 400_000;
             for (int id = 1; id <= 1_500; id++) {
                 advance(random.nextInt(30) == 0 ? random.nextInt(5_000_000) : random.nextInt(pause));
-                long queue = 1 + random.nextInt(2);
+                long queue = 1L + random.nextInt(2);
                 out.add(leased(new TrackedMessage(id, queue, id, 1, 0), queue));
                 while (out.size() > 1 && random.nextInt(out.size()) > 3) {
                     DeliveryOutcome last =
@@ -216,7 +216,7 @@ class SettledDeliveriesTest {
             }
         }
         assertThat(sorted.isEmpty()).isTrue();
-        assertThat(compared[0] / (6 * many)).as("comparisons per operation").isLessThan(5);
+        assertThat(compared[0] / (6L * many)).as("comparisons per operation").isLessThan(5);
     }
 
     private void advance(long millis) {

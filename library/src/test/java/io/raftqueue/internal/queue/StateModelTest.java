@@ -192,6 +192,7 @@ class StateModelTest {
 
         private final Set<Class<?>> tried = new HashSet<>();
 
+        @SuppressWarnings("ArrayRecordComponent") // never compared
         private record Sent(long epoch, byte[] batch, List<Result> results) {}
 
         Run(long seed, InjectedBug bug) {
@@ -650,7 +651,7 @@ class StateModelTest {
                             Setting.RATE_MESSAGES,
                             random.nextInt(3) * 7L,
                             Setting.RATE_PERIOD,
-                            1_000L - 700 * random.nextInt(2));
+                            1_000L - 700L * random.nextInt(2));
                 case 4 -> Map.of(Setting.MAX_MESSAGE_BYTES, random.nextInt(2) * 7L);
                 case 5 -> Map.of(Setting.FIFO, (long) random.nextInt(2), Setting.DELAY, random.nextInt(2) * 100L);
                 case 6 -> Map.of(Setting.MAX_MESSAGES, random.nextInt(3) * 4L);

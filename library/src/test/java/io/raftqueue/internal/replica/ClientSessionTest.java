@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.MessageTooLargeException;
@@ -59,7 +60,7 @@ class ClientSessionTest {
     private CompletableFuture<Result> send(String text, long deadline) {
         CompletableFuture<Result> caller = new CompletableFuture<>();
         submit(
-                new Command.Send("q", new MessageBody(text.getBytes(), "text/plain", Map.of(), 0, null)),
+                new Command.Send("q", new MessageBody(text.getBytes(UTF_8), "text/plain", Map.of(), 0, null)),
                 caller,
                 deadline);
         return caller;
@@ -191,7 +192,7 @@ class ClientSessionTest {
         assertThat(forwarded.get(0).epoch()).isEqualTo(ClientSession.epochOf(100, 7));
         for (int i = 1; i <= 20; i++) {
             send("more" + i, 10 * SECOND);
-            session.pump(2 * i * MILLI);
+            session.pump(2L * i * MILLI);
         }
         assertThat(serials()).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L, 8L);
         session.onApplied(1, Collections.nCopies(5, SENT));

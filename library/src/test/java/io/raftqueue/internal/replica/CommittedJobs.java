@@ -194,7 +194,7 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
         require(in(State.LEASED).count() <= MAX_LEASED, "maxLeased: exceeded by message " + id);
         deliveryTimes.add(time);
         for (int from = 0; from < deliveryTimes.size(); from++) {
-            long count = deliveryTimes.size() - from;
+            long count = (long) deliveryTimes.size() - from;
             long span = time - deliveryTimes.get(from);
             if (1_000 * (count - 1) > PER_SECOND * (span + 200)) {
                 onViolation.accept("rate limit: " + count + " deliveries in " + span + " ms");

@@ -73,7 +73,7 @@ class JobSimulationTest {
             follower.submitInNextBatch(new Command.Take(queue, 1_000), takes.get(takes.size() - 1), 30_000_000_000L);
         };
         scenario.awaitResult(scenario.submit(
-                follower, new Command.SendAll("q", Collections.nCopies((int) (2 * seconds * perSecond), body)), 30));
+                follower, new Command.SendAll("q", Collections.nCopies((int) (2L * seconds * perSecond), body)), 30));
 
         scenario.advance(seconds);
 

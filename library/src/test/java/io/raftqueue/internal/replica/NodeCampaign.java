@@ -123,8 +123,8 @@ final class NodeCampaign {
         steps += o.steps();
         completedCalls += o.completedCalls();
         stops += o.stops().isEmpty() ? 0 : 1;
-        fingerprint +=
-                NodeRandom.mix(o.seed() ^ NodeRandom.mix(o.fingerprint() + 31 * o.completedCalls() + 961 * o.steps()));
+        fingerprint += NodeRandom.mix(
+                o.seed() ^ NodeRandom.mix(o.fingerprint() + 31L * o.completedCalls() + 961L * o.steps()));
         o.coverage().forEach(h -> coverage.merge(h, 1, Integer::sum));
         if (isFailure && (failure == null || o.seed() < failure.seed())) {
             failure = o;

@@ -172,7 +172,7 @@ final class NodeSchedule {
         int client = random.nextInt(CLIENTS);
         boolean busy = nodes.clients.calls.stream().anyMatch(c -> c.client() == client);
         SimulatedMember m = any();
-        if (busy && client > 0
+        if ((busy && client > 0)
                 || !SimulatedNodes.isRunning(m)
                 || m.core.membership.cluster().id() == null) {
             return; // client 0 does not wait for responses

@@ -106,7 +106,7 @@ final class OperatorActions {
         restoreBackup(m);
         m.disk.put("restored", new byte[0]);
         if (random.nextInt(3) == 0) {
-            m.wallClockOffset = random.nextInt(200_000) - 100_000;
+            m.wallClockOffset = random.nextInt(200_000) - 100_000L;
         }
     }
 

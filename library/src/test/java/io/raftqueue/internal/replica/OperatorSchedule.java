@@ -31,7 +31,7 @@ final class OperatorSchedule {
     private final OperatorActions operator;
     private final OperatorAdvice advice;
     /** The published status of each run of a member. */
-    private final Map<ReplicaCore, PublishedStatus> statuses = new IdentityHashMap<>();
+    private final IdentityHashMap<ReplicaCore, PublishedStatus> statuses = new IdentityHashMap<>();
     /** Readiness as last seen by a load balancer that probes once per second. */
     private final boolean[] inRotation = new boolean[VOTERS];
 

@@ -66,8 +66,11 @@ class PlainToTlsTest {
     private void restartAll(@Nullable UnaryOperator<Tls> configureTls) throws Exception {
         for (int node = 1; node <= NODES; node++) {
             routingLock.writeLock().lock();
-            targetNode = node % NODES + 1;
-            routingLock.writeLock().unlock();
+            try {
+                targetNode = node % NODES + 1;
+            } finally {
+                routingLock.writeLock().unlock();
+            }
             cluster.stop(node);
             Tls tls = configureTls == null ? null : configureTls.apply(certificate(node));
             cluster.start(node, builder -> (tls == null ? builder : builder.tls(tls)).members(cluster.members()))

@@ -69,7 +69,8 @@ final class HttpLoad {
                 if (connection.channel().read(buffer) < 0) {
                     throw new EOFException("the server closed a connection");
                 }
-                var response = new String(buffer.array(), 0, buffer.position(), StandardCharsets.ISO_8859_1);
+                var response = new String(
+                        buffer.array(), buffer.arrayOffset(), buffer.position(), StandardCharsets.ISO_8859_1);
                 if (isComplete(response)) {
                     responses++;
                     buffer.clear();

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 final class ChaosRun {
     private static final int HTTP_SENDS_PER_SECOND = 215;
     private static final int JAVA_SENDS_PER_SECOND = 25;
-    private static final Duration RECOVERY = Duration.ofSeconds(120);
+    private static final Duration RECOVERY = Duration.ofMinutes(2);
     /**
      * The maximum time without an acknowledgement during a rolling restart, enough for an election on a busy machine.
      */
@@ -179,9 +179,9 @@ final class ChaosRun {
         long start = System.nanoTime();
         long minNanos = (long) (settings.minutes() * TimeUnit.MINUTES.toNanos(1));
         while (System.nanoTime() - start < minNanos
-                || !hasEnoughCoverage(watch) && System.nanoTime() - start < 3 * minNanos) {
+                || (!hasEnoughCoverage(watch) && System.nanoTime() - start < 3 * minNanos)) {
             injector.undo(false);
-            step = failures.isEmpty() || !step && !steps.isEmpty();
+            step = failures.isEmpty() || (!step && !steps.isEmpty());
             FaultKind kind = injector.resolve((step ? steps : failures).next());
             // Operator steps wait for a settled cluster, because putting a second directory at risk could lose the
             // majority. One in four failures is injected while the cluster is still recovering from the previous one.

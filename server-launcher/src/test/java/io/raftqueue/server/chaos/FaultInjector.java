@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Injects and reverts each kind of fault. Operator steps are in {@link Operator}. */
 final class FaultInjector {
-    private static final Duration RECOVERY = Duration.ofSeconds(120);
+    private static final Duration RECOVERY = Duration.ofMinutes(2);
     private static final int SNAPSHOT_MILLIS = 30_000;
 
     private final Cluster cluster;
@@ -143,7 +143,7 @@ final class FaultInjector {
 
     private void clockJump() throws IOException {
         NodeSlot slot = cluster.anyPreferringTheLeader();
-        Duration by = Duration.ofSeconds((random.nextBoolean() ? 1 : -1) * (1 + random.nextInt(7_200)));
+        Duration by = Duration.ofSeconds((random.nextBoolean() ? 1 : -1) * (1L + random.nextInt(7_200)));
         log.info("  clock of " + slot + " jumps by " + by.toSeconds() + " s");
         slot.clock.orElseThrow().jump(by);
         keepActive("clock of " + slot, () -> slot.clock.orElseThrow().jump(Duration.ZERO));

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * resource usage is that of idle nodes.
  */
 final class FinalChecks {
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int RESPONSE_TIMEOUT_MILLIS = 60_000;
     private static final String NOT_YET = "the hash does not cover the last entry yet";
     private static final Pattern VALUE = Pattern.compile("\"content\":\"([0-9]+)\"");

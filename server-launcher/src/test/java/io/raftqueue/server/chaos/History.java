@@ -31,7 +31,6 @@ final class History {
     private long acknowledged;
     private long taken;
     private long empty;
-    private long notApplied;
     private long unknownSends;
     private long unknownTakes;
 
@@ -83,7 +82,7 @@ final class History {
                 interrupted.recordMaybeSent(value, called);
                 checker.maybeSent(value, called);
             }
-            default -> notApplied++; // if it is delivered anyway, the checker reports it as never sent
+            default -> {} // if it is delivered anyway, the checker reports it as never sent
         }
     }
 
@@ -99,9 +98,8 @@ final class History {
                 interrupted.recordInterrupted(called);
                 checker.maybeTaken();
             }
-            case "x" -> notApplied++;
+            case "x" -> {} // not applied
             case "n" -> {
-                notApplied++;
                 interrupted.recordAbandoned(called, returned);
             }
             default -> {

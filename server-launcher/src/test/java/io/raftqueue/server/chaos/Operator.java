@@ -17,7 +17,7 @@ final class Operator {
      * Time for all members to be ready after a step. It usually takes seconds, but startup can be slow on a busy
      * machine.
      */
-    private static final Duration READY_TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration READY_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     private static final int CHANGE_MILLIS = 30_000;

@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -71,7 +72,7 @@ class SavedFilesTest extends ProxiedNodeFixture {
 
     @Test
     void wholeIsNeverDecoded() throws IOException {
-        byte[] utf16 = "\uFEFFa\r\n".getBytes("UTF-16LE");
+        byte[] utf16 = "\uFEFFa\r\n".getBytes(StandardCharsets.UTF_16LE);
 
         assertThat(run(utf16, "send", name, "--whole", "--encoding=UTF-16").code())
                 .isEqualTo(2);

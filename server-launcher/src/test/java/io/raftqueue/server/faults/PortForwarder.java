@@ -64,12 +64,12 @@ final class PortForwarder implements AutoCloseable {
         if (listener == null) {
             listener = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             open.put(target, listener);
-            serve(listener, "door to " + target, caller -> forward(caller, target));
+            serve(listener, "door to " + target, caller -> forward(target));
         }
         return ((InetSocketAddress) listener.getLocalAddress()).getPort();
     }
 
-    private SocketChannel forward(SocketChannel caller, String target) throws IOException {
+    private SocketChannel forward(String target) throws IOException {
         SocketChannel inside = SocketChannel.open(UnixDomainSocketAddress.of(socket));
         ByteBuffer line = ByteBuffer.wrap((target + "\n").getBytes(StandardCharsets.UTF_8));
         while (line.hasRemaining()) {

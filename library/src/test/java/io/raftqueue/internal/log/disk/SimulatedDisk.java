@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log.disk;
 
+import com.google.errorprone.annotations.FormatMethod;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -202,6 +203,7 @@ public final class SimulatedDisk implements DiskDirectory {
         }
     }
 
+    @FormatMethod
     private boolean fails(String operation, Object... arguments) throws IOException {
         if (off) {
             throw new PowerCut(operations);

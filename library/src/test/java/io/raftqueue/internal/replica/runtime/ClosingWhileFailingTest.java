@@ -15,6 +15,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.simulation.FreePorts;
 import java.nio.file.Path;
@@ -104,7 +105,7 @@ class ClosingWhileFailingTest {
                         new Command.Send(ReplicasFixture.QUEUE, ReplicasFixture.body("a")),
                         ReplicasFixture.deadlineIn(Duration.ofMinutes(1)))
                 .join();
-        CompletableFuture<Replica.Messages> call = replica.messages(
+        CompletableFuture<QueueBackend.Messages> call = replica.messages(
                 ReplicasFixture.QUEUE,
                 new AbstractSet<StoredState>() {
                     @Override

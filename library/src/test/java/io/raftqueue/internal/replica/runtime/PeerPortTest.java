@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica.runtime;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -123,7 +124,7 @@ class PeerPortTest {
             byte[] oversized = ByteBuffer.allocate(8).putInt(Integer.MAX_VALUE).array();
             UUID nonMember = new UUID(1, 1);
             List<byte[]> hostile = List.of(
-                    "GET / HTTP/1.1\r\n\r\n".getBytes(),
+                    "GET / HTTP/1.1\r\n\r\n".getBytes(UTF_8),
                     noise,
                     withGreeting(oversized),
                     withGreeting(frame(noise)),
