@@ -63,7 +63,7 @@
         <artifactId>openapi-generator-maven-plugin</artifactId>
         <version>7.27.0</version>
         <configuration>
-          <inputSpec>${project.basedir}/../../main/resources/io/raftqueue/http/openapi.json</inputSpec>
+          <inputSpec>${project.basedir}/../../../target/clients/openapi.json</inputSpec>
           <generatorName>java</generatorName>
           <generateApiTests>false</generateApiTests>
           <generateModelTests>false</generateModelTests>

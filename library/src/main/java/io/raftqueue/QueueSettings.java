@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a queue. They are replicated and apply on all members.
  *
- * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
- * constructors and accessors of earlier releases remain. Those added in 0.3.0 require all members to run it.
+ * <p>This record gains no further components. {@link RaftQueue#settings()} and {@link RaftQueue#changeSettings} reach
+ * every setting by name, including later ones, which a change through this record leaves as they are. The settings added
+ * in 0.3.0 require all members to run it.
  *
  * @param maxMessages the maximum number of ready, leased and delayed messages, beyond which sends fail with
  *     {@link QueueFullException}; 0 for no limit

@@ -4,6 +4,7 @@ import io.raftqueue.codec.PayloadCodec;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -23,6 +24,22 @@ import org.jspecify.annotations.Nullable;
  *     System.out.println(orders.take());      // waits for a message and removes it
  * }
  * }</pre>
+ *
+ * <p><b>Most programs need only these methods:</b>
+ *
+ * <ul>
+ *   <li>{@link #builder(Class)} embeds a node, and {@link #connect(Class)} uses a remote cluster.
+ *   <li>{@link #send(Object)} stores a message. {@link SendOptions} add an idempotency key, a group or a delay.
+ *   <li>{@link #subscribe(int, Handler)} processes messages, retries failures, and dead-letters those that keep failing.
+ *   <li>{@link #take()} removes the next message, if losing it in a crash is acceptable.
+ *   <li>{@link #configure} sets limits, the lease duration and the retry backoff.
+ *   <li>{@link #close()} lets running handlers finish.
+ * </ul>
+ *
+ * <p><b>The others</b> are batches ({@link #sendAll(Collection)}, {@link #poll(int, Duration)}), leases that the
+ * program settles itself ({@link #lease()}), named messages ({@link #submit}, {@link #cancel}), operations
+ * ({@link #size()}, {@link #inspect}, {@link #deadLetters()}, {@link #purge()}), and variants that end in {@code Async}
+ * and return a future.
  *
  * <p><b>Guarantees.</b> When {@code send} returns, the message is on disk on a majority of the nodes and is never lost.
  * A message is removed only once. If one send returns before another starts, its message is delivered first, unless it
@@ -365,6 +382,30 @@ public interface RaftQueue<T> extends AutoCloseable {
      */
     default void configure(UnaryOperator<QueueSettings> change) {
         throw new UnsupportedOperationException("configure");
+    }
+
+    /**
+     * Returns all settings of this queue by name, in the form that {@link #changeSettings} accepts; the defaults if the
+     * queue does not exist. The read is linearizable. Unlike {@link QueueSettings}, this includes the settings of every
+     * future release.
+     *
+     * @return an immutable map, in which a {@code rateLimit} or {@code deadLetterQueue} that is not set is empty
+     * @since 0.4.0
+     */
+    default Map<String, String> settings() {
+        throw new UnsupportedOperationException("settings");
+    }
+
+    /**
+     * Like {@link #configure}, with the names and values of the command line:
+     * {@code changeSettings(Map.of("lease", "5m", "maxDeliveries", "3"))}. The settings change together or not at all.
+     * An empty value unsets an optional setting, such as {@code rateLimit}.
+     *
+     * @throws IllegalArgumentException if a name is unknown, or a value is malformed or out of range
+     * @since 0.4.0
+     */
+    default void changeSettings(Map<String, String> values) {
+        throw new UnsupportedOperationException("changeSettings");
     }
 
     /**

@@ -3,12 +3,13 @@ package io.raftqueue.jmx;
 import io.raftqueue.Cancellation;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.settings.NodeSettings;
+import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.ToLongFunction;
-import java.util.function.UnaryOperator;
 
 /** Implements {@link QueueMXBean} on top of the public API. */
 final class QueueBean implements QueueMXBean {
@@ -185,8 +185,8 @@ final class QueueBean implements QueueMXBean {
         QueueStats stats = node.queueStats(name);
         Map<String, String> settings = new LinkedHashMap<>();
         if (stats != null) {
-            QueueSetting.shown(stats.settings())
-                    .forEach(setting -> settings.put(setting.name(), setting.text(stats.settings())));
+            QueueDefinition definition = NodeSettings.of(node).definition(stats);
+            definition.shown().forEach(setting -> settings.put(setting.name(), definition.text(setting)));
         }
         return settings;
     }
@@ -270,19 +270,21 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public String changeSetting(String name, String value) {
-        QueueSetting setting = QueueSetting.named(name);
-        UnaryOperator<QueueSettings> change = QueueSetting.change(Map.of(setting, value.trim()));
-        PlainErrors.join(() -> node.configureQueue(this.name, change));
+        change(QueueSetting.named(name), value.trim());
         return name + " of queue " + this.name + " is " + value.trim() + " now, on all members";
     }
 
     @Override
     public String resetSetting(String name) {
         QueueSetting setting = QueueSetting.named(name);
-        PlainErrors.join(
-                () -> node.configureQueue(this.name, QueueSetting.change(Map.of(setting, setting.defaultText()))));
+        change(setting, setting.defaultText());
         return name + " of queue " + this.name + " is " + (setting.optional() ? "unset" : setting.defaultText())
                 + " now, on all members";
+    }
+
+    private void change(QueueSetting setting, String value) {
+        Map<String, String> values = Map.of(setting.name(), setting.checked(value));
+        PlainErrors.join(() -> NodeSettings.of(node).changeSettings(name, values, null));
     }
 
     @Override

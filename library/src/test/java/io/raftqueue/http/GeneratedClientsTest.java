@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.RaftNode;
 import io.raftqueue.simulation.Prerequisites;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,11 +44,16 @@ class GeneratedClientsTest {
     @Test
     @Timeout(600)
     void generatedClientsSendReceiveAndWork() throws Exception {
-        assertSucceeds(
-                "mvn", "-q", "-B", "-ntp", "-f", PROGRAMS.resolve("pom.xml").toString(), "compile");
         try (RaftNode node = RaftNode.temporary();
                 HttpAdapter http =
                         HttpAdapter.builder(node).address("localhost:0").start()) {
+            try (InputStream document = URI.create("http://" + http.address() + "/openapi.json")
+                    .toURL()
+                    .openStream()) {
+                Files.write(Files.createDirectories(GENERATED).resolve("openapi.json"), document.readAllBytes());
+            }
+            assertSucceeds(
+                    "mvn", "-q", "-B", "-ntp", "-f", PROGRAMS.resolve("pom.xml").toString(), "compile");
             String java =
                     Path.of(System.getProperty("java.home"), "bin", "java").toString();
             String classPath = GENERATED.resolve("classes") + ":" + GENERATED.resolve("lib") + "/*";

@@ -17,7 +17,9 @@ import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -421,6 +423,26 @@ class WebUiTest {
         assertThat(page.locator("#toast")).hasText("Changed maxMessages.");
         assertThat(page.locator(".issues")).containsText("mails is full: sends are rejected");
         assertThat(NODES.get(0).queueStats("mails").settings().maxMessages()).isEqualTo(1);
+    }
+
+    @Test
+    void everySettingHasAFieldWithItsHelp() {
+        queue(SampleSettings.DEAD_LETTER_QUEUE).changeSettings(Map.of());
+        queue("tuned").changeSettings(Map.of());
+        Page page = open("#/queues/tuned/settings");
+        for (QueueSetting setting : QueueSetting.ALL) {
+            String input = "input[name=" + setting.name() + "]";
+            assertThat(page.locator(input + " + small")).hasText(setting.help());
+            if (setting.kind() == QueueSetting.Kind.FLAG) {
+                page.locator(input).setChecked(Boolean.parseBoolean(SampleSettings.of(setting)));
+            } else {
+                assertThat(page.locator(input)).hasValue(setting.defaultText());
+                page.locator(input).fill(SampleSettings.of(setting));
+            }
+        }
+        button(page, "Save").click();
+        assertThat(page.locator("#toast")).containsText("Changed maxMessages");
+        assertThat(queue("tuned").settings()).isEqualTo(SampleSettings.all());
     }
 
     /** Simulates a slow link or a very busy node. */

@@ -4,20 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftNodeBuilder;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.settings.QueueSetting;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Method;
-import java.lang.reflect.RecordComponent;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -35,18 +32,18 @@ class TablesTest {
         for (List<String> row : Page.of("library/docs/settings.md").tables("## Reference")) {
             page.add(Page.code(row.get(0)).get(0) + " " + row.get(1).replaceFirst(",.*", ""));
         }
-        List<String> program = new ArrayList<>();
-        for (RecordComponent setting : QueueSettings.class.getRecordComponents()) {
-            program.add(setting.getName() + " " + text(setting.getAccessor().invoke(QueueSettings.DEFAULTS)));
-        }
-        assertThat(page).isEqualTo(program);
+        assertThat(page)
+                .isEqualTo(QueueSetting.ALL.stream()
+                        .map(setting -> setting.name() + " " + inWords(setting.defaultText()))
+                        .toList());
     }
 
-    private static String text(Object value) {
-        if (!(value instanceof Duration time) || time.isZero()) {
-            return value instanceof Duration ? "0" : Objects.toString(value, "none");
-        }
-        return time.toSeconds() < 60 ? time.toSeconds() + " s" : time.toMinutes() + " min";
+    private static String inWords(String value) {
+        return value.isEmpty()
+                ? "none"
+                : value.replaceFirst("^0ms$", "0")
+                        .replaceFirst("(?<=\\d)m$", "min")
+                        .replaceFirst("(?<=\\d)(?=[a-z])", " ");
     }
 
     @Test

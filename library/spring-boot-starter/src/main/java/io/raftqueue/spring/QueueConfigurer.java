@@ -3,12 +3,11 @@ package io.raftqueue.spring;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueProvider;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueException;
-import io.raftqueue.RateLimit;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.spring.RaftQueueProperties.Queue;
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,9 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiFunction;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -42,54 +39,21 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     private final Thread thread = new Thread(this::applyAll, "raftqueue-configurer");
 
     /** @param answered completes when the cluster has applied or refused the settings */
-    private record Entry(RaftQueue<?> queue, Queue properties, CompletableFuture<Boolean> answered) {}
+    private record Entry(RaftQueue<?> queue, Map<String, String> settings, CompletableFuture<Boolean> answered) {}
 
-    QueueConfigurer(QueueProvider provider, Map<String, Queue> queues) {
+    /** @param queues the values of settings, by queue and by name */
+    QueueConfigurer(QueueProvider provider, Map<String, Map<String, String>> queues) {
         this.provider = provider;
-        queues.forEach((name, properties) -> {
+        queues.forEach((name, settings) -> {
             try {
-                QueueSettings unused = change(QueueSettings.DEFAULTS, properties);
+                var unused = QueueSetting.change(settings);
                 entries.put(
-                        name,
-                        new Entry(provider.queue(name, PayloadCodec.raw()), properties, new CompletableFuture<>()));
-            } catch (IllegalArgumentException | ArithmeticException e) {
+                        name, new Entry(provider.queue(name, PayloadCodec.raw()), settings, new CompletableFuture<>()));
+            } catch (IllegalArgumentException e) {
                 throw new SetupException(
                         "raftqueue.queues." + name + " is invalid: " + e.getMessage(), "Correct the property.", e);
             }
         });
-    }
-
-    private static QueueSettings change(QueueSettings current, Queue queue) {
-        QueueSettings settings = current;
-        settings = set(settings, queue.maxMessages(), QueueSettings::maxMessages);
-        settings = set(settings, queue.maxBytes(), (before, size) -> before.maxBytes(size.toBytes()));
-        settings = set(settings, queue.maxDeliveries(), QueueSettings::maxDeliveries);
-        settings = set(settings, queue.lease(), QueueSettings::lease);
-        settings = set(settings, queue.retryDelay(), QueueSettings::retryDelay);
-        settings = set(settings, queue.maxRetryDelay(), QueueSettings::maxRetryDelay);
-        settings = set(settings, queue.delay(), QueueSettings::delay);
-        settings = set(settings, queue.timeToLive(), QueueSettings::timeToLive);
-        settings = set(settings, queue.keepExpired(), QueueSettings::keepExpired);
-        settings = set(settings, queue.deduplicationWindow(), QueueSettings::deduplicationWindow);
-        settings = set(
-                settings,
-                queue.rateLimit(),
-                (before, text) -> before.rateLimit(text.isEmpty() ? null : RateLimit.parse(text)));
-        settings = set(settings, queue.maxLeased(), QueueSettings::maxLeased);
-        settings = set(
-                settings,
-                queue.deadLetterQueue(),
-                (before, name) -> before.deadLetterQueue(name.isEmpty() ? null : name));
-        settings = set(
-                settings,
-                queue.maxMessageBytes(),
-                (before, size) -> before.maxMessageBytes(Math.toIntExact(size.toBytes())));
-        return set(settings, queue.paused(), QueueSettings::paused);
-    }
-
-    private static <V> QueueSettings set(
-            QueueSettings settings, @Nullable V value, BiFunction<QueueSettings, V, QueueSettings> setter) {
-        return value == null ? settings : setter.apply(settings, value);
     }
 
     @Override
@@ -140,12 +104,12 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
     /** Idempotent, so several threads may do it at once. */
     private void apply(Entry entry) {
         String name = entry.queue().name();
-        String deadLetterQueue = entry.properties().deadLetterQueue();
+        String deadLetterQueue = entry.settings().get(QueueSetting.DEAD_LETTER_QUEUE.name());
         try {
             if (deadLetterQueue != null && !deadLetterQueue.isEmpty()) {
                 provider.queue(deadLetterQueue, PayloadCodec.raw()).configure(unchanged -> unchanged); // creates it
             }
-            entry.queue().configure(current -> change(current, entry.properties()));
+            change(entry.queue(), entry.settings());
             refusals.remove(name);
         } catch (RuntimeException e) {
             if (e instanceof RaftQueueException
@@ -157,6 +121,14 @@ final class QueueConfigurer implements InitializingBean, DisposableBean {
             }
         }
         entry.answered().complete(true);
+    }
+
+    private static void change(RaftQueue<?> queue, Map<String, String> settings) {
+        try {
+            queue.changeSettings(settings);
+        } catch (UnsupportedOperationException e) { // an application's own queue, written before 0.4.0
+            queue.configure(SettingValues.changeOfPublic(settings));
+        }
     }
 
     private void applyAll() {

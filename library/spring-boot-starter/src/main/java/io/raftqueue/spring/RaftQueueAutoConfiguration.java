@@ -5,6 +5,7 @@ import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftNode;
 import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -14,6 +15,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Role;
 
 /**
  * Configures RaftQueue from the {@link RaftQueueProperties}, on Spring Boot 3.5 and 4. Each bean backs off if the
@@ -42,9 +44,17 @@ public class RaftQueueAutoConfiguration {
     RaftQueueAutoConfiguration() {}
 
     @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static QueueSettingsBinder raftQueueSettingsBinder() {
+        return new QueueSettingsBinder();
+    }
+
+    /** @param properties binding them has filled {@code settings} */
+    @Bean
     @ConditionalOnMissingBean
-    QueueConfigurer raftQueueConfigurer(QueueProvider provider, RaftQueueProperties properties) {
-        return new QueueConfigurer(provider, properties.queues());
+    QueueConfigurer raftQueueConfigurer(
+            QueueProvider provider, RaftQueueProperties properties, QueueSettingsBinder settings) {
+        return new QueueConfigurer(provider, settings.byQueue());
     }
 
     @Bean

@@ -11,7 +11,7 @@ import org.springframework.util.unit.DataSize;
 
 /**
  * The {@code raftqueue.*} properties. An unknown property fails the startup, so that a misspelled limit is noticed.
- * Only the properties are a stable API: releases add components to these records.
+ * These records gain no components, so they lack the properties that were added after 0.3.0.
  *
  * @param servers HTTP addresses of the cluster's nodes. Makes the application a client.
  * @param token Bearer token of a client.
@@ -80,7 +80,8 @@ public record RaftQueueProperties(
             @DefaultValue("100") int batchSize) {}
 
     /**
-     * The {@code raftqueue.queues.NAME.*} properties; see {@link io.raftqueue.QueueSettings}.
+     * The {@code raftqueue.queues.NAME.*} properties of 0.3.0; see {@link io.raftqueue.QueueSettings}. Every later
+     * setting is a property too, but not a component of this record.
      *
      * @param maxMessages Maximum number of messages, or 0 for no limit.
      * @param maxBytes Maximum total size of the payloads, or 0 for no limit.

@@ -12,7 +12,6 @@ import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -56,13 +55,9 @@ class ManualTest {
     }
 
     @Test
-    void everyQueueSettingIsADocumentedProperty() throws IOException {
-        List<String> settings = components(RaftQueueProperties.Queue.class);
-        assertThat(settings).containsExactlyInAnyOrderElementsOf(components(QueueSettings.class));
-        assertThat(Page.code(String.join(" ", manual().lines()).replaceFirst(".*The settings are", "")))
-                .containsAll(settings.stream()
-                        .map(name -> name.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT))
-                        .toList());
+    void theRecordOfAQueueHasTheSettingsOfTheLibrarysRecord() {
+        assertThat(components(RaftQueueProperties.Queue.class))
+                .containsExactlyInAnyOrderElementsOf(components(QueueSettings.class));
     }
 
     @Test

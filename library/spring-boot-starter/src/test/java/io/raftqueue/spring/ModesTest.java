@@ -10,6 +10,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
@@ -17,8 +18,10 @@ import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SampleSettings;
 import io.raftqueue.simulation.TestAuthority;
 import io.raftqueue.spring.Applications.StarterOnly;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -27,12 +30,14 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -166,6 +171,40 @@ class ModesTest {
     }
 
     @Test
+    void everyQueueSettingIsAProperty() {
+        Map<String, String> samples = SampleSettings.all();
+        // One queue for each, because a property must also work if it is the only one of its queue.
+        Stream<String> properties = samples.entrySet().stream()
+                .map(each -> "raftqueue.queues." + each.getKey() + "."
+                        + each.getKey().replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT) + "=" + each.getValue());
+        QueueProvider provider = applications
+                .start(
+                        StarterOnly.class,
+                        Stream.concat(Stream.of(TEMPORARY), properties).toArray(String[]::new))
+                .getBean(QueueProvider.class);
+        samples.forEach((name, value) -> await().untilAsserted(() ->
+                assertThat(provider.queue(name, PayloadCodec.raw()).settings()).containsEntry(name, value)));
+    }
+
+    @Test
+    void settingsReachAQueueThatWasWrittenBeforeChangeSettings() {
+        RaftNode real = applications.closeLater(RaftNode.temporary());
+        RaftQueue<String> orders = real.queue("orders", PayloadCodec.string());
+        Object old = Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftQueue.class},
+                (proxy, method, arguments) -> method.getName().equals("changeSettings")
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(orders, arguments));
+        QueueProvider provider = (QueueProvider) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {QueueProvider.class},
+                (proxy, method, arguments) -> method.getName().equals("queue") ? old : method.invoke(real, arguments));
+        new QueueConfigurer(provider, Map.of("orders", Map.of("lease", "5m"))).ensureApplied("orders");
+        assertThat(orders.settings()).containsEntry("lease", "5m");
+    }
+
+    @Test
     void aClientUsesItsTokenAndBundleAndReportsRefusedSettings() throws Exception {
         String token = "rq_" + "a".repeat(43);
         String hash = HexFormat.of()
@@ -227,6 +266,8 @@ class ModesTest {
                         .get("orders")
                         .maxDeliveries())
                 .isEqualTo(3);
+        RaftQueue<String> orders = application.getBean(QueueProvider.class).queue("orders", PayloadCodec.string());
+        await().untilAsserted(() -> assertThat(orders.settings()).containsEntry("maxDeliveries", "3"));
     }
 
     @Test

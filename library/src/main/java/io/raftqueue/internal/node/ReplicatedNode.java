@@ -52,6 +52,9 @@ import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.settings.NodeSettings;
+import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
@@ -87,7 +90,8 @@ import org.jspecify.annotations.Nullable;
  * Implements {@link RaftNode} on a {@link QueueBackend}. Owns the queue handles, waiting callers, listeners and
  * callback threads.
  */
-public final class ReplicatedNode implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl {
+public final class ReplicatedNode
+        implements RaftNode, NodeInternals, RequestViews, BulkOperations, WorkerControl, NodeSettings {
     private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -381,7 +385,28 @@ public final class ReplicatedNode implements RaftNode, NodeInternals, RequestVie
 
     /** Applies the settings that {@code change} modifies to the whole cluster. */
     CompletableFuture<Void> configure(String name, UnaryOperator<QueueSettings> change, long timeoutNanos) {
+        return changeSettings(
+                name,
+                current -> SettingValues.withPublic(current, change.apply(SettingValues.toPublic(current))),
+                timeoutNanos);
+    }
+
+    CompletableFuture<Void> changeSettings(
+            String name, UnaryOperator<ReplicatedQueueStats.Settings> change, long timeoutNanos) {
         return new SettingsChange(this, name, change, timeoutNanos).submit();
+    }
+
+    @Override
+    public CompletableFuture<Void> changeSettings(String name, Map<String, String> values, @Nullable Duration timeout) {
+        Name.checked("queue name", name);
+        long timeoutNanos = Calls.nanos(timeout == null ? options.deadline() : timeout);
+        return onCallbackThread(changeSettings(name, QueueSetting.change(values), timeoutNanos));
+    }
+
+    @Override
+    public QueueDefinition definition(QueueStats queue) {
+        ReplicatedQueueStats stats = backend.queueStats(queue.name());
+        return stats == null ? QueueDefinition.of(queue.settings()) : QueueDefinition.of(stats);
     }
 
     @Override

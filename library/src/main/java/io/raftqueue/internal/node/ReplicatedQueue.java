@@ -37,11 +37,14 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.SendingCommand.SendMode;
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.RefusedRequest;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -518,6 +521,18 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     public void configure(UnaryOperator<QueueSettings> change) {
         handle.checkOpen();
         Calls.await(node.configure(name, change, view.timeoutNanos));
+    }
+
+    @Override
+    public Map<String, String> settings() {
+        awaitReadBarrier();
+        return SettingValues.byName(node.settingValues(name));
+    }
+
+    @Override
+    public void changeSettings(Map<String, String> values) {
+        handle.checkOpen();
+        Calls.await(node.changeSettings(name, QueueSetting.change(values), view.timeoutNanos));
     }
 
     @Override

@@ -1,15 +1,14 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.ConfigureOptions;
 import io.raftqueue.internal.queue.QueueMetadata;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.settings.SettingValues;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -23,13 +22,13 @@ final class SettingsChange {
 
     private final ReplicatedNode node;
     private final String queue;
-    private final UnaryOperator<QueueSettings> change;
+    private final UnaryOperator<Settings> change;
     private final long deadline;
 
     /** See {@link ConfigureOptions#deadLetterQueue}. Known once the user's function has run. */
     private volatile @Nullable String deadLetterQueue;
 
-    SettingsChange(ReplicatedNode node, String queue, UnaryOperator<QueueSettings> change, long timeoutNanos) {
+    SettingsChange(ReplicatedNode node, String queue, UnaryOperator<Settings> change, long timeoutNanos) {
         this.node = node;
         this.queue = queue;
         this.change = change;
@@ -82,21 +81,20 @@ final class SettingsChange {
     }
 
     private CompletableFuture<Result> propose() {
-        QueueSettings current = node.settings(queue);
-        QueueSettings updated = change.apply(current);
+        Settings current = node.settingValues(queue);
+        Settings updated = change.apply(current);
         Map<Setting, Long> changed = SettingValues.changed(current, updated);
-        if (!Objects.equals(current.deadLetterQueue(), updated.deadLetterQueue())) {
-            deadLetterQueue = Objects.requireNonNullElse(updated.deadLetterQueue(), "");
-        }
-        boolean expiresBeforeDelivery =
-                !updated.timeToLive().isZero() && updated.delay().compareTo(updated.timeToLive()) >= 0;
-        if (expiresBeforeDelivery
+        deadLetterQueue = SettingValues.changedDeadLetterQueue(current, updated);
+        if (updated.expiresBeforeDelivery(false, -1, -1)
                 && (changed.containsKey(Setting.DELAY) || changed.containsKey(Setting.TIME_TO_LIVE))) {
             throw nothingChanged(expiresBeforeDelivery(queue));
         }
         int formatLevel = node.backend.formatLevel();
-        Map<Setting, Long> limits =
-                Map.of(Setting.MAX_MESSAGES, updated.maxMessages(), Setting.MAX_BYTES, updated.maxBytes());
+        Map<Setting, Long> limits = Map.of(
+                Setting.MAX_MESSAGES,
+                updated.get(Setting.MAX_MESSAGES),
+                Setting.MAX_BYTES,
+                updated.get(Setting.MAX_BYTES));
         if (formatLevel == CommandCodec.LEVEL_1 && limits.keySet().containsAll(changed.keySet())) {
             changed.putAll(limits); // an older member needs both limits together
         }

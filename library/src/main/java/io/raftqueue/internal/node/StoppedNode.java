@@ -14,6 +14,7 @@ import io.raftqueue.internal.replica.offline.DirectorySummary;
 import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
 import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.SettingValues;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -102,7 +103,8 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
     @Override
     public Map<String, QueueSettings> settings() {
         var settings = new TreeMap<String, QueueSettings>();
-        definitions().forEach((queue, definition) -> settings.put(queue, definition.settings()));
+        definitions()
+                .forEach((queue, definition) -> settings.put(queue, SettingValues.toPublic(definition.settings())));
         return settings;
     }
 

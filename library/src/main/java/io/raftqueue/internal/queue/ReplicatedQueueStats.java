@@ -161,11 +161,11 @@ public record ReplicatedQueueStats(
             return ttl > 0 && wait >= ttl;
         }
 
-        Settings with(Map<Setting, Long> changed) {
+        public Settings with(Map<Setting, Long> changed) {
             return of(setting -> changed.getOrDefault(setting, get(setting))).withDeadLetterQueue(deadLetterQueue);
         }
 
-        Settings withDeadLetterQueue(@Nullable String queue) {
+        public Settings withDeadLetterQueue(@Nullable String queue) {
             return new Settings(values, queue);
         }
 

@@ -4,7 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated queue setting: a bounded number. Durations are in milliseconds. A new setting takes the next number and
- * the newest level, or the next level if the newest has already been released.
+ * the newest level, or the next level if the newest has already been released. Its row in
+ * {@code QueueSetting} offers it in every interface.
  */
 public enum Setting {
     /** The maximum total of ready, leased and delayed messages; 0 for no limit. */
@@ -72,7 +73,7 @@ public enum Setting {
     }
 
     /** Returns the lowest format level that supports this setting: see {@link CommandTag#level}. */
-    int level() {
+    public int level() {
         return level;
     }
 

@@ -2,15 +2,16 @@ package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
+import java.util.List;
 import java.util.Map;
 
 /**
  * Everything that is configured for a queue: its settings, and what SQS clients set beyond them.
  *
- * @param fifo whether it is an SQS FIFO queue
  * @param labels SQS tags and attributes that do not affect the queue's behavior
  */
-public record QueueDefinition(QueueSettings settings, boolean fifo, Map<String, String> labels) {
+public record QueueDefinition(Settings settings, Map<String, String> labels) {
     /** A data directory from which definitions can be read. */
     public interface Source {
         /** Returns the definitions of all queues, sorted by name. */
@@ -18,13 +19,27 @@ public record QueueDefinition(QueueSettings settings, boolean fifo, Map<String, 
     }
 
     public static QueueDefinition of(QueueSettings settings) {
-        return new QueueDefinition(settings, false, Map.of());
+        return new QueueDefinition(SettingValues.withPublic(Settings.INITIAL, settings), Map.of());
     }
 
     public static QueueDefinition of(ReplicatedQueueStats queue) {
-        return new QueueDefinition(
-                SettingValues.toPublic(queue.settings()),
-                queue.settings().isFifo(),
-                queue.metadata().labels());
+        return new QueueDefinition(queue.settings(), queue.metadata().labels());
+    }
+
+    /** Whether it is an SQS FIFO queue. */
+    public boolean fifo() {
+        return settings.isFifo();
+    }
+
+    /** Formats the value of a setting. */
+    public String text(QueueSetting setting) {
+        return setting.text(settings);
+    }
+
+    /** Returns the settings to show, in display order: {@linkplain QueueSetting#optional optional} ones only if set. */
+    public List<QueueSetting> shown() {
+        return QueueSetting.ALL.stream()
+                .filter(each -> !each.optional() || !text(each).equals(each.defaultText()))
+                .toList();
     }
 }

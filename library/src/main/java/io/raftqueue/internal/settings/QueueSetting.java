@@ -1,62 +1,122 @@
 package io.raftqueue.internal.settings;
 
-import io.raftqueue.QueueSettings;
 import io.raftqueue.RateLimit;
+import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
+import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
+import java.math.BigInteger;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Describes a queue setting: its user-facing name, and how its value is written as text. HTTP, JMX and the command line
- * parse and format each setting through its row in {@link #ALL}.
+ * A queue setting as users see it. Its row in {@link #ALL} is all that the Java API, HTTP, the OpenAPI document, the web
+ * UI, the command line, JMX, the Spring Boot starter, export and import know about it.
  *
- * @param optional whether it is shown only while it is set, because clients of earlier releases do not expect it
+ * @param help one or two sentences for the OpenAPI document and the web UI
+ * @param stored the numbers in which the state machine keeps it, with their ranges and defaults. They change together
+ * @param importedLast whether an import applies it after the messages, because it could reject, delay or expire some
+ *     that the original queue had accepted, or keep an interrupted import from being resumed
  * @param getter formats the value; the result is empty if a text setting is not set
  * @param setter takes a value that has the syntax of its kind, and throws IllegalArgumentException if it is out of range
  */
 public record QueueSetting(
         String name,
         Kind kind,
-        boolean optional,
-        Function<QueueSettings, String> getter,
-        BiFunction<QueueSettings, String, QueueSettings> setter) {
-    /** All settings, in display order. */
+        String help,
+        List<Setting> stored,
+        boolean importedLast,
+        Function<Settings, String> getter,
+        BiFunction<Settings, String, Settings> setter) {
+    /** The one setting that names another queue. That queue must exist, and the caller must be allowed to send to it. */
+    public static final QueueSetting DEAD_LETTER_QUEUE = new QueueSetting(
+            "deadLetterQueue",
+            Kind.TEXT,
+            "An existing queue to which failed and rejected messages move. Empty keeps them here.",
+            List.of(),
+            true,
+            settings -> Objects.toString(settings.deadLetterQueue(), ""),
+            (settings, text) ->
+                    settings.withDeadLetterQueue(text.isEmpty() ? null : Name.checked("deadLetterQueue", text)));
+
+    /** All settings, in display order. A new one goes last. */
     public static final List<QueueSetting> ALL = List.of(
-            count("maxMessages", QueueSettings::maxMessages, QueueSettings::maxMessages),
-            count("maxBytes", QueueSettings::maxBytes, QueueSettings::maxBytes),
-            smallCount("maxDeliveries", QueueSettings::maxDeliveries, QueueSettings::maxDeliveries),
-            time("lease", QueueSettings::lease, QueueSettings::lease),
-            time("retryDelay", QueueSettings::retryDelay, QueueSettings::retryDelay),
-            time("maxRetryDelay", QueueSettings::maxRetryDelay, QueueSettings::maxRetryDelay),
-            time("delay", QueueSettings::delay, QueueSettings::delay),
-            time("timeToLive", QueueSettings::timeToLive, QueueSettings::timeToLive),
-            flag("keepExpired", QueueSettings::keepExpired, QueueSettings::keepExpired),
-            time("deduplicationWindow", QueueSettings::deduplicationWindow, QueueSettings::deduplicationWindow),
-            flag("paused", QueueSettings::paused, QueueSettings::paused),
+            of(
+                            "maxMessages",
+                            Setting.MAX_MESSAGES,
+                            Kind.COUNT,
+                            "Sends are rejected at this many messages. 0 means no limit.")
+                    .importLast(),
+            of(
+                            "maxBytes",
+                            Setting.MAX_BYTES,
+                            Kind.BYTES,
+                            "Sends are rejected at this many payload bytes. 0 means no limit.")
+                    .importLast(),
+            of(
+                    "maxDeliveries",
+                    Setting.MAX_DELIVERIES,
+                    Kind.COUNT,
+                    "A message is dead-lettered after this many failed deliveries."),
+            of(
+                    "lease",
+                    Setting.LEASE,
+                    Kind.TIME,
+                    "Visibility timeout: how long a worker holds a message before it is redelivered."),
+            of(
+                    "retryDelay",
+                    Setting.RETRY_DELAY,
+                    Kind.TIME,
+                    "Backoff after the first failure. It doubles with each further failure."),
+            of("maxRetryDelay", Setting.MAX_RETRY_DELAY, Kind.TIME, "Upper limit of the backoff."),
+            of("delay", Setting.DELAY, Kind.TIME, "Delivery delay of new messages. 0 means none.")
+                    .importLast(),
+            of(
+                            "timeToLive",
+                            Setting.TIME_TO_LIVE,
+                            Kind.TIME,
+                            "How long a message may wait for a worker. 0 means forever.")
+                    .importLast(),
+            of(
+                    "keepExpired",
+                    Setting.KEEP_EXPIRED,
+                    Kind.FLAG,
+                    "Expired messages are dead-lettered instead of dropped."),
+            of(
+                            "deduplicationWindow",
+                            Setting.DEDUPLICATION_WINDOW,
+                            Kind.TIME,
+                            "How long idempotency keys are remembered.")
+                    .importLast(),
+            of("paused", Setting.PAUSED, Kind.FLAG, "Stops deliveries. Sends still work."),
             new QueueSetting(
                     "rateLimit",
                     Kind.TEXT,
-                    true,
-                    settings -> Objects.toString(settings.rateLimit(), ""),
-                    (settings, text) ->
-                            settings.rateLimit(text.isEmpty() || text.equals("0") ? null : RateLimit.parse(text))),
-            smallCount("maxLeased", QueueSettings::maxLeased, QueueSettings::maxLeased)
-                    .asOptional(),
-            new QueueSetting(
-                    "deadLetterQueue",
-                    Kind.TEXT,
-                    true,
-                    settings -> Objects.toString(settings.deadLetterQueue(), ""),
-                    (settings, text) -> settings.deadLetterQueue(text.isEmpty() ? null : text)),
-            smallCount("maxMessageBytes", QueueSettings::maxMessageBytes, QueueSettings::maxMessageBytes)
-                    .asOptional());
+                    "Deliveries over all workers, such as 10/s or 100/m. Empty means no limit.",
+                    List.of(Setting.RATE_MESSAGES, Setting.RATE_PERIOD),
+                    false,
+                    settings -> Objects.toString(SettingValues.rateLimit(settings), ""),
+                    (settings, text) -> SettingValues.withRateLimit(
+                            settings, text.isEmpty() || text.equals("0") ? null : RateLimit.parse(text))),
+            of(
+                    "maxLeased",
+                    Setting.MAX_LEASED,
+                    Kind.COUNT,
+                    "Messages leased at once, over all workers. 0 means no limit."),
+            DEAD_LETTER_QUEUE,
+            of(
+                            "maxMessageBytes",
+                            Setting.MAX_MESSAGE_BYTES,
+                            Kind.BYTES,
+                            "Larger payloads are rejected. 0 means the limit of the node.")
+                    .importLast());
 
     private static final int MAX_QUOTE_LENGTH = 60;
 
@@ -64,6 +124,8 @@ public record QueueSetting(
     public enum Kind {
         /** A limit; 0 means no limit. */
         COUNT("a whole number, 0 for no limit"),
+        /** A limit that the Spring Boot starter also accepts with a unit, such as 2MB. */
+        BYTES("a whole number, 0 for no limit"),
         TIME("a number and a unit (ms, s, m, h, d), such as 30s"),
         FLAG("true or false"),
         /** Validated by the setting itself; empty means not set. */
@@ -78,7 +140,7 @@ public record QueueSetting(
 
         private boolean accepts(String text) {
             return switch (this) {
-                case COUNT -> text.matches("[0-9]{1,18}");
+                case COUNT, BYTES -> text.matches("[0-9]{1,19}") && new BigInteger(text).bitLength() < Long.SIZE;
                 case TIME -> TimeText.parse(text) != null;
                 case FLAG -> text.matches("true|false");
                 case TEXT -> true;
@@ -86,87 +148,86 @@ public record QueueSetting(
         }
     }
 
+    /** Describes a setting that is stored as one number. */
+    private static QueueSetting of(String name, Setting stored, Kind kind, String help) {
+        return new QueueSetting(
+                name,
+                kind,
+                help,
+                List.of(stored),
+                false,
+                settings -> format(kind, settings.get(stored)),
+                (settings, text) -> settings.with(Map.of(stored, parse(name, stored, kind, text))));
+    }
+
+    private QueueSetting importLast() {
+        return new QueueSetting(name, kind, help, stored, true, getter, setter);
+    }
+
+    private static String format(Kind kind, long value) {
+        return switch (kind) {
+            case TIME -> TimeText.of(value);
+            case FLAG -> Boolean.toString(value == 1);
+            case COUNT, BYTES, TEXT -> Long.toString(value);
+        };
+    }
+
+    private static long parse(String name, Setting stored, Kind kind, String text) {
+        if (kind == Kind.FLAG) {
+            return text.equals("true") ? 1 : 0;
+        } else if (kind == Kind.TIME) {
+            Duration time = Objects.requireNonNull(TimeText.parse(text));
+            return TimeText.checked(name, time, Duration.ofMillis(stored.min()), Duration.ofMillis(stored.max()))
+                    .toMillis();
+        }
+        long value = Long.parseLong(text);
+        if (value < stored.min() || value > stored.max()) {
+            String from =
+                    value > stored.max() && stored.max() == Integer.MAX_VALUE ? "at most " : stored.min() + " to ";
+            throw new IllegalArgumentException(name + " is " + value + ": it must be " + from + stored.max());
+        }
+        return value;
+    }
+
+    /**
+     * Whether it is shown only while it is set. That holds for everything added after 0.2.0, because some generated
+     * clients fail on unknown fields.
+     */
+    public boolean optional() {
+        return stored.stream().allMatch(number -> number.level() >= CommandCodec.LEVEL_7);
+    }
+
+    /** Whether a value can exceed 32 bits. */
+    public boolean isLong() {
+        return stored.stream().anyMatch(number -> number.max() > Integer.MAX_VALUE);
+    }
+
     /** Formats the value of this setting. */
-    public String text(QueueSettings settings) {
+    String text(Settings settings) {
         return getter.apply(settings);
     }
 
     /** Formats the default, which for an optional setting means that it is not set. */
     public String defaultText() {
-        return text(QueueSettings.DEFAULTS);
+        return text(Settings.INITIAL);
     }
 
-    /** Returns the settings to show, in display order. */
-    public static List<QueueSetting> shown(QueueSettings settings) {
-        return ALL.stream()
-                .filter(each -> !each.optional || !each.text(settings).equals(each.defaultText()))
-                .toList();
+    /** Returns the value as it will be shown. Throws IllegalArgumentException if it is malformed or out of range. */
+    public String checked(String text) {
+        return text(apply(Settings.INITIAL, text));
     }
 
-    /**
-     * Returns a copy with this setting changed. Empty text unsets an optional setting. Throws IllegalArgumentException
-     * if the value is malformed or out of range.
-     */
-    public QueueSettings apply(QueueSettings settings, String text) {
-        String value = optional && text.isEmpty() ? defaultText() : text;
+    /** Returns a copy with this setting changed. Empty text unsets an optional setting. */
+    private Settings apply(Settings settings, String text) {
+        String value = optional() && text.isEmpty() ? defaultText() : text;
         if (!kind.accepts(value)) {
             throw new IllegalArgumentException(name + " cannot be " + quoted(text) + ": it must be " + kind.syntax);
         }
         return setter.apply(settings, value);
     }
 
-    private QueueSetting asOptional() {
-        return new QueueSetting(name, kind, true, getter, setter);
-    }
-
     private static String quoted(String text) {
         return "\"" + (text.length() > MAX_QUOTE_LENGTH ? text.substring(0, MAX_QUOTE_LENGTH) + "…" : text) + "\"";
-    }
-
-    private static QueueSetting count(
-            String name, ToLongFunction<QueueSettings> value, BiFunction<QueueSettings, Long, QueueSettings> change) {
-        return new QueueSetting(
-                name,
-                Kind.COUNT,
-                false,
-                settings -> Long.toString(value.applyAsLong(settings)),
-                (settings, text) -> change.apply(settings, Long.parseLong(text)));
-    }
-
-    private static QueueSetting smallCount(
-            String name,
-            ToLongFunction<QueueSettings> value,
-            BiFunction<QueueSettings, Integer, QueueSettings> change) {
-        return count(name, value, (settings, limit) -> {
-            // First, so that a setting with a lower maximum reports its own range.
-            QueueSettings changed = change.apply(settings, (int) Math.min(limit, Integer.MAX_VALUE));
-            if (limit > Integer.MAX_VALUE) {
-                throw new IllegalArgumentException(name + " is " + limit + ": it must be at most " + Integer.MAX_VALUE);
-            }
-            return changed;
-        });
-    }
-
-    private static QueueSetting time(
-            String name,
-            Function<QueueSettings, Duration> value,
-            BiFunction<QueueSettings, Duration, QueueSettings> change) {
-        return new QueueSetting(
-                name,
-                Kind.TIME,
-                false,
-                settings -> TimeText.of(SettingValues.millis(value.apply(settings))),
-                (settings, text) -> change.apply(settings, Objects.requireNonNull(TimeText.parse(text))));
-    }
-
-    private static QueueSetting flag(
-            String name, Predicate<QueueSettings> value, BiFunction<QueueSettings, Boolean, QueueSettings> change) {
-        return new QueueSetting(
-                name,
-                Kind.FLAG,
-                false,
-                settings -> Boolean.toString(value.test(settings)),
-                (settings, text) -> change.apply(settings, text.equals("true")));
     }
 
     /** The setting with this name; if there is none, throws an IllegalArgumentException that lists all names. */
@@ -180,16 +241,27 @@ public record QueueSetting(
         return ALL.get(at);
     }
 
-    /** Returns an update of only these settings. Throws IllegalArgumentException immediately if a value is invalid. */
-    public static UnaryOperator<QueueSettings> change(Map<QueueSetting, String> values) {
-        UnaryOperator<QueueSettings> all = before -> {
-            QueueSettings settings = before;
-            for (Map.Entry<QueueSetting, String> each : values.entrySet()) {
+    /**
+     * Returns an update of only these settings. Throws IllegalArgumentException immediately if a name or a value is
+     * invalid.
+     */
+    public static UnaryOperator<Settings> change(Map<String, String> values) {
+        var checked = new LinkedHashMap<QueueSetting, String>();
+        values.forEach((name, text) -> {
+            QueueSetting setting = named(name);
+            checked.put(setting, setting.checked(Objects.requireNonNull(text, name)));
+        });
+        return before -> {
+            Settings settings = before;
+            for (Map.Entry<QueueSetting, String> each : checked.entrySet()) {
                 settings = each.getKey().apply(settings, each.getValue());
             }
             return settings;
         };
-        var unused = all.apply(QueueSettings.DEFAULTS);
-        return all;
+    }
+
+    @Override
+    public String toString() {
+        return name;
     }
 }

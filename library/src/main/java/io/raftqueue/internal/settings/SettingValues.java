@@ -2,19 +2,25 @@ package io.raftqueue.internal.settings;
 
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RateLimit;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.queue.Setting;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** Converts between the public {@link QueueSettings} and the settings of the state machine. */
+/**
+ * Converts the settings of the state machine to and from their public forms. {@link QueueSettings} is released and gains
+ * no components, so a new setting needs no change here.
+ */
 public final class SettingValues {
     private SettingValues() {}
 
-    public static QueueSettings toPublic(ReplicatedQueueStats.Settings settings) {
-        int rate = (int) settings.get(Setting.RATE_MESSAGES);
+    public static QueueSettings toPublic(Settings settings) {
         return new QueueSettings(
                 settings.get(Setting.MAX_MESSAGES),
                 settings.get(Setting.MAX_BYTES),
@@ -27,27 +33,14 @@ public final class SettingValues {
                 settings.get(Setting.KEEP_EXPIRED) == 1,
                 Duration.ofMillis(settings.get(Setting.DEDUPLICATION_WINDOW)),
                 settings.get(Setting.PAUSED) == 1,
-                rate == 0 ? null : new RateLimit(rate, Duration.ofMillis(settings.get(Setting.RATE_PERIOD))),
+                rateLimit(settings),
                 (int) settings.get(Setting.MAX_LEASED),
                 settings.deadLetterQueue(),
                 (int) settings.get(Setting.MAX_MESSAGE_BYTES));
     }
 
-    /** Returns the numeric settings that differ, with their values in {@code after}. */
-    public static Map<Setting, Long> changed(QueueSettings before, QueueSettings after) {
-        Map<Setting, Long> changed = numbers(after);
-        Map<Setting, Long> old = numbers(before);
-        // The two halves of a rate change together, or concurrent changes could combine to a rate that nobody set.
-        if (!Objects.equals(before.rateLimit(), after.rateLimit())) {
-            old.remove(Setting.RATE_MESSAGES);
-            old.remove(Setting.RATE_PERIOD);
-        }
-        changed.entrySet().removeAll(old.entrySet());
-        return changed;
-    }
-
-    private static Map<Setting, Long> numbers(QueueSettings settings) {
-        RateLimit rate = settings.rateLimit();
+    /** Returns a copy of {@code base} with these values. Settings that the record lacks are kept. */
+    public static Settings withPublic(Settings base, QueueSettings settings) {
         Map<Setting, Long> values = new EnumMap<>(Setting.class);
         values.put(Setting.MAX_MESSAGES, settings.maxMessages());
         values.put(Setting.MAX_BYTES, settings.maxBytes());
@@ -60,11 +53,67 @@ public final class SettingValues {
         values.put(Setting.KEEP_EXPIRED, settings.keepExpired() ? 1L : 0);
         values.put(Setting.DEDUPLICATION_WINDOW, millis(settings.deduplicationWindow()));
         values.put(Setting.PAUSED, settings.paused() ? 1L : 0);
-        values.put(Setting.RATE_MESSAGES, rate == null ? 0L : rate.messages());
-        values.put(Setting.RATE_PERIOD, rate == null ? Setting.RATE_PERIOD.initial() : millis(rate.period()));
         values.put(Setting.MAX_LEASED, (long) settings.maxLeased());
         values.put(Setting.MAX_MESSAGE_BYTES, (long) settings.maxMessageBytes());
-        return values;
+        return withRateLimit(base.with(values), settings.rateLimit()).withDeadLetterQueue(settings.deadLetterQueue());
+    }
+
+    static @Nullable RateLimit rateLimit(Settings settings) {
+        int messages = (int) settings.get(Setting.RATE_MESSAGES);
+        return messages == 0 ? null : new RateLimit(messages, Duration.ofMillis(settings.get(Setting.RATE_PERIOD)));
+    }
+
+    static Settings withRateLimit(Settings settings, @Nullable RateLimit rate) {
+        return settings.with(Map.of(
+                Setting.RATE_MESSAGES,
+                rate == null ? 0L : rate.messages(),
+                Setting.RATE_PERIOD,
+                rate == null ? Setting.RATE_PERIOD.initial() : millis(rate.period())));
+    }
+
+    /** Returns the value of every setting by name, in display order. */
+    public static Map<String, String> byName(Settings settings) {
+        var values = new LinkedHashMap<String, String>();
+        QueueSetting.ALL.forEach(setting -> values.put(setting.name(), setting.text(settings)));
+        return Collections.unmodifiableMap(values);
+    }
+
+    /**
+     * Like {@link QueueSetting#change}, for an application's own implementation of the API, which can only be given the
+     * record. Throws IllegalArgumentException if a value would be lost.
+     */
+    public static UnaryOperator<QueueSettings> changeOfPublic(Map<String, String> values) {
+        UnaryOperator<Settings> change = QueueSetting.change(values);
+        Settings wanted = change.apply(Settings.INITIAL);
+        Settings kept = withPublic(Settings.INITIAL, toPublic(wanted));
+        for (QueueSetting setting : QueueSetting.ALL) {
+            if (!setting.text(wanted).equals(setting.text(kept))) {
+                throw new IllegalArgumentException(
+                        setting.name() + " cannot be changed through a wrapper of the node or the queue");
+            }
+        }
+        return current -> toPublic(change.apply(withPublic(Settings.INITIAL, current)));
+    }
+
+    /**
+     * Returns the numbers of the settings that differ, with their values in {@code after}. The two halves of a rate
+     * change together, or concurrent changes could combine to a rate that nobody set.
+     */
+    public static Map<Setting, Long> changed(Settings before, Settings after) {
+        Map<Setting, Long> changed = new EnumMap<>(Setting.class);
+        for (QueueSetting setting : QueueSetting.ALL) {
+            if (!setting.text(before).equals(setting.text(after))) {
+                setting.stored().forEach(number -> changed.put(number, after.get(number)));
+            }
+        }
+        return changed;
+    }
+
+    /** Returns the new dead-letter queue: null if it is unchanged, and empty if it is removed. */
+    public static @Nullable String changedDeadLetterQueue(Settings before, Settings after) {
+        return Objects.equals(before.deadLetterQueue(), after.deadLetterQueue())
+                ? null
+                : Objects.requireNonNullElse(after.deadLetterQueue(), "");
     }
 
     /** Converts to milliseconds, rounding up because a time to live of 0 ms would mean no expiry. */

@@ -2,31 +2,20 @@ import {h, setText} from './dom.js';
 import {toast} from './dialogs.js';
 import {queuePath, request} from './server.js';
 
-const HINTS = {
-  maxMessages: 'Sends are rejected at this many messages. 0 means no limit.',
-  maxBytes: 'Sends are rejected at this many payload bytes. 0 means no limit.',
-  maxDeliveries: 'A message is dead-lettered after this many failed deliveries.',
-  lease: 'Visibility timeout: how long a worker holds a message before it is redelivered.',
-  retryDelay: 'Backoff after the first failure. It doubles with each further failure.',
-  maxRetryDelay: 'Upper limit of the backoff.',
-  delay: 'Delivery delay of new messages. 0 means none.',
-  timeToLive: 'How long a message may wait for a worker. 0 means forever.',
-  keepExpired: 'Expired messages are dead-lettered instead of dropped.',
-  deduplicationWindow: 'How long idempotency keys are remembered.',
-  paused: 'Stops deliveries. Sends still work.',
-  rateLimit: 'Deliveries over all workers, such as 10/s or 100/m. Empty means no limit.',
-  maxLeased: 'Messages leased at once, over all workers. 0 means no limit.',
-  deadLetterQueue: 'An existing queue to which failed and rejected messages move. Empty keeps them here.',
-  maxMessageBytes: 'Larger payloads are rejected. 0 means the limit of the node.',
-};
-
-/** The node omits these while they are not set. */
-const UNSET = {rateLimit: '', maxLeased: 0, deadLetterQueue: '', maxMessageBytes: 0};
+/** Returns the help text of each setting, and the values of those that the node omits while they are not set. */
+async function describeSettings() {
+  const schemas = Object.entries(JSON.parse(await request('GET', '/openapi.json')).components.schemas.Settings.properties);
+  return {
+    hints: Object.fromEntries(schemas.map(([name, schema]) => [name, schema.description])),
+    unset: Object.fromEntries(schemas.filter(([, schema]) => 'x-unset' in schema).map(([name, schema]) => [name, schema['x-unset']])),
+  };
+}
 
 /** The settings form of a queue. Only changed settings are submitted. */
 export async function settingsForm(queue, admin, onChange) {
-  const {fifo, labels = {}, ...stored} = JSON.parse(await request('GET', queuePath(queue))).settings;
-  let settings = {...Object.fromEntries(Object.entries(stored).filter(([name]) => !(name in UNSET))), ...UNSET, ...stored};
+  const [{hints, unset}, response] = await Promise.all([describeSettings(), request('GET', queuePath(queue))]);
+  const {fifo, labels = {}, ...stored} = JSON.parse(response).settings;
+  let settings = {...Object.fromEntries(Object.entries(stored).filter(([name]) => !(name in unset))), ...unset, ...stored};
   const fixed = [...fifo ? [['Kind', 'SQS FIFO queue']] : [], ...Object.entries(labels).map(([name, value]) => [`Label ${name}`, value])];
   const inputs = {};
   const errorText = h('p', {class: 'error-text', role: 'alert'});
@@ -35,7 +24,7 @@ export async function settingsForm(queue, admin, onChange) {
       ? h('input', {type: 'checkbox', name, checked: value, disabled: !admin})
       : h('input', {name, value, disabled: !admin, inputmode: typeof value === 'number' ? 'numeric' : null, spellcheck: 'false'});
     inputs[name] = input;
-    return h('label', {class: 'field'}, h('span', {}, name), input, h('small', {}, HINTS[name] ?? ''));
+    return h('label', {class: 'field'}, h('span', {}, name), input, h('small', {}, hints[name] ?? ''));
   });
 
   const currentValue = name => {
@@ -44,8 +33,8 @@ export async function settingsForm(queue, admin, onChange) {
       return input.checked;
     }
     const text = input.value.trim();
-    if (text === '' && name in UNSET) {
-      return UNSET[name];
+    if (text === '' && name in unset) {
+      return unset[name];
     }
     return typeof settings[name] === 'number' && /^\d{1,15}$/.test(text) ? Number(text) : text;
   };

@@ -4,74 +4,124 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.QueueSettings;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.simulation.SampleSettings;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
-import java.util.EnumMap;
+import java.math.BigInteger;
+import java.time.Duration;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Fails if a setting is added to the state machine or the API but not everywhere else. */
+/** Checks the table of settings against the state machine and the released record. */
 @Tag("deterministic")
 class QueueSettingTest {
-    /** Settings in which no value is the default. */
-    private static final QueueSettings NON_DEFAULTS = SettingValues.toPublic(
-                    ReplicatedQueueStats.Settings.of(setting -> setting.initial() == 0 ? 1 : setting.initial() + 1))
-            .deadLetterQueue("failed");
+    private static final Settings NON_DEFAULTS =
+            QueueSetting.change(SampleSettings.all()).apply(Settings.INITIAL);
 
-    /** The rows with a single number, by the setting of the state machine that has the same name. */
-    private static Map<Setting, QueueSetting> numeric() {
-        var rows = new EnumMap<Setting, QueueSetting>(Setting.class);
-        for (QueueSetting each : QueueSetting.ALL) {
-            if (each.kind() != QueueSetting.Kind.TEXT) {
-                rows.put(Setting.valueOf(each.name().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT)), each);
-            }
-        }
-        return rows;
+    /** The rows with a single number. */
+    static Stream<QueueSetting> numeric() {
+        return QueueSetting.ALL.stream().filter(each -> each.kind() != QueueSetting.Kind.TEXT);
     }
 
     @Test
     void everySettingHasOneRow() {
-        // A rate is two numbers, and FIFO is part of a QueueDefinition.
-        assertThat(EnumSet.complementOf(EnumSet.copyOf(numeric().keySet())))
-                .containsExactlyInAnyOrder(Setting.RATE_MESSAGES, Setting.RATE_PERIOD, Setting.FIFO);
+        // FIFO is part of a QueueDefinition.
+        assertThat(QueueSetting.ALL.stream().flatMap(row -> row.stored().stream()))
+                .as("add a row to QueueSetting.ALL")
+                .containsExactlyInAnyOrderElementsOf(EnumSet.complementOf(EnumSet.of(Setting.FIFO)));
+        numeric()
+                .forEach(row -> assertThat(row.stored())
+                        .containsExactly(Setting.valueOf(
+                                row.name().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT))));
         assertThat(QueueSetting.ALL)
                 .extracting(QueueSetting::name)
-                .containsExactlyElementsOf(Stream.of(QueueSettings.class.getRecordComponents())
+                .startsWith(Stream.of(QueueSettings.class.getRecordComponents())
                         .map(RecordComponent::getName)
-                        .toList());
+                        .toArray(String[]::new));
     }
 
     @Test
-    void theApiAndTheStateHaveTheSameDefaults() {
-        assertThat(SettingValues.toPublic(ReplicatedQueueStats.Settings.INITIAL))
-                .isEqualTo(QueueSettings.DEFAULTS);
-        numeric()
-                .forEach((setting, row) -> assertThat(row.apply(QueueSettings.DEFAULTS, text(row, setting.initial())))
-                        .as(row.name())
-                        .isEqualTo(QueueSettings.DEFAULTS));
+    void theRecordAndTheStateHaveTheSameDefaults() {
+        assertThat(SettingValues.toPublic(Settings.INITIAL)).isEqualTo(QueueSettings.DEFAULTS);
+        assertThat(SettingValues.withPublic(Settings.INITIAL, QueueSettings.DEFAULTS))
+                .isEqualTo(Settings.INITIAL);
     }
 
     @Test
-    void theApiAndTheStateHaveTheSameBounds() {
-        numeric().forEach((setting, row) -> {
-            long max = Math.min(setting.max(), 999_999_999_999_999_999L);
-            for (long value : new long[] {setting.min(), max}) {
-                assertThat(stored(setting, changed(row, text(row, value))))
-                        .as(row.name())
-                        .isEqualTo(value);
+    void theRecordCarriesItsSettingsAndLeavesLaterOnesAlone() {
+        List<String> inRecord = Stream.of(QueueSettings.class.getRecordComponents())
+                .map(RecordComponent::getName)
+                .toList();
+        Settings set = SettingValues.withPublic(Settings.INITIAL, SettingValues.toPublic(NON_DEFAULTS));
+        Settings reset = SettingValues.withPublic(NON_DEFAULTS, QueueSettings.DEFAULTS);
+        for (QueueSetting row : QueueSetting.ALL) {
+            boolean carried = inRecord.contains(row.name());
+            assertThat(row.text(carried ? set : reset)).as(row.name()).isEqualTo(SampleSettings.of(row));
+            assertThat(row.text(carried ? reset : set)).as(row.name()).isEqualTo(row.defaultText());
+            if (!carried) {
+                assertThatThrownBy(() -> SettingValues.changeOfPublic(Map.of(row.name(), SampleSettings.of(row))))
+                        .hasMessageStartingWith(row.name() + " cannot be changed through a wrapper");
             }
-            for (long value : new long[] {setting.min() - 1, max + 1}) {
-                assertThatThrownBy(() -> changed(row, text(row, value)))
+        }
+    }
+
+    @Test
+    void theRecordHasTheBoundsOfTheState() throws ReflectiveOperationException {
+        for (RecordComponent component : QueueSettings.class.getRecordComponents()) {
+            QueueSetting row = QueueSetting.named(component.getName());
+            if (row.kind() == QueueSetting.Kind.TEXT || row.kind() == QueueSetting.Kind.FLAG) {
+                continue;
+            }
+            Setting stored = row.stored().get(0);
+            for (long value : new long[] {stored.min(), stored.max()}) {
+                assertThat(withComponent(component, value)).isEqualTo(changed(row, text(row, value)));
+            }
+            // Beyond the range of its type, a value wraps around to a negative one.
+            for (long value : new long[] {stored.min() - 1, stored.max() + 1}) {
+                assertThatThrownBy(() -> withComponent(component, value))
+                        .isInstanceOf(InvocationTargetException.class)
+                        .cause()
                         .isInstanceOf(IllegalArgumentException.class)
                         .hasMessageContaining(row.name());
             }
-        });
+        }
+    }
+
+    private static Settings withComponent(RecordComponent component, long value) throws ReflectiveOperationException {
+        Object argument = Map.<Class<?>, Object>of(
+                        long.class, value, int.class, (int) value, Duration.class, Duration.ofMillis(value))
+                .get(component.getType());
+        Object copy = QueueSettings.class
+                .getMethod(component.getName(), component.getType())
+                .invoke(SettingValues.toPublic(NON_DEFAULTS), argument);
+        return SettingValues.withPublic(NON_DEFAULTS, (QueueSettings) copy);
+    }
+
+    @ParameterizedTest
+    @MethodSource("numeric")
+    void aRowHasTheBoundsOfTheState(QueueSetting row) {
+        Setting stored = row.stored().get(0);
+        for (long value : new long[] {stored.min(), stored.max()}) {
+            Settings settings = changed(row, text(row, value));
+            assertThat(settings.get(stored)).isEqualTo(value);
+            assertThat(changed(row, row.text(settings))).isEqualTo(settings);
+        }
+        String above = BigInteger.valueOf(stored.max()).add(BigInteger.ONE) + unit(row);
+        for (String invalid : List.of(text(row, stored.min() - 1), above)) {
+            assertThatThrownBy(() -> changed(row, invalid))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageStartingWith(row.name());
+        }
     }
 
     @Test
@@ -79,62 +129,57 @@ class QueueSettingTest {
         QueueSetting rate = QueueSetting.named("rateLimit");
         long messages = Setting.RATE_MESSAGES.max();
         long period = Setting.RATE_PERIOD.max();
-        assertThat(stored(Setting.RATE_MESSAGES, changed(rate, messages + "/s")))
-                .isEqualTo(messages);
-        assertThat(stored(Setting.RATE_PERIOD, changed(rate, "1/" + period + "ms")))
-                .isEqualTo(period);
+        assertThat(changed(rate, messages + "/s").get(Setting.RATE_MESSAGES)).isEqualTo(messages);
+        assertThat(changed(rate, "1/" + period + "ms").get(Setting.RATE_PERIOD)).isEqualTo(period);
         for (String invalid : List.of((messages + 1) + "/s", "1/" + (period + 1) + "ms", "0/s", "10")) {
             assertThatThrownBy(() -> changed(rate, invalid)).hasMessageContaining("rateLimit");
         }
     }
 
     @Test
+    void bothHalvesOfARateChangeTogether() {
+        assertThat(SettingValues.changed(NON_DEFAULTS, changed(QueueSetting.named("rateLimit"), "8/s")))
+                .isEqualTo(Map.of(Setting.RATE_MESSAGES, 8L, Setting.RATE_PERIOD, 1_000L));
+    }
+
+    @Test
     void formattedValuesParseBack() {
-        numeric().forEach((setting, row) -> {
-            for (long value : new long[] {setting.min(), Math.min(setting.max(), 31_622_399_000L)}) {
-                QueueSettings settings = changed(row, text(row, value));
-                assertThat(changed(row, row.text(settings))).as(row.name()).isEqualTo(settings);
-            }
-        });
-        for (QueueSetting each : QueueSetting.ALL) {
-            assertThat(changed(each, each.text(NON_DEFAULTS))).as(each.name()).isEqualTo(NON_DEFAULTS);
-        }
+        assertThat(SettingValues.byName(NON_DEFAULTS)).containsExactlyEntriesOf(SampleSettings.all());
+        assertThat(QueueSetting.change(SettingValues.byName(Settings.INITIAL)).apply(NON_DEFAULTS))
+                .isEqualTo(Settings.INITIAL);
     }
 
     @Test
     void optionalSettingsAreShownUntilUnset() {
-        assertThat(QueueSetting.shown(NON_DEFAULTS)).isEqualTo(QueueSetting.ALL);
-        assertThat(QueueSetting.shown(QueueSettings.DEFAULTS)).noneMatch(QueueSetting::optional);
+        assertThat(shown(NON_DEFAULTS)).isEqualTo(QueueSetting.ALL);
+        assertThat(shown(Settings.INITIAL))
+                .as("the settings that clients of 0.2.0 expect")
+                .isEqualTo(QueueSetting.ALL.subList(0, QueueSetting.ALL.indexOf(QueueSetting.named("rateLimit"))));
         for (QueueSetting each : QueueSetting.ALL) {
             if (each.optional()) {
-                assertThat(QueueSetting.shown(changed(each, ""))).doesNotContain(each);
+                assertThat(shown(changed(each, ""))).doesNotContain(each);
             }
         }
+    }
+
+    private static List<QueueSetting> shown(Settings settings) {
+        return new QueueDefinition(settings, Map.of()).shown();
     }
 
     private static String text(QueueSetting row, long value) {
-        return switch (row.kind()) {
-            case TIME -> value % 1000 == 0 ? value / 1000 + "s" : value + "ms";
-            case FLAG -> value == 0 || value == 1 ? Boolean.toString(value == 1) : Long.toString(value);
-            default -> Long.toString(value);
-        };
+        return row.kind() == QueueSetting.Kind.FLAG && value >= 0 ? Boolean.toString(value == 1) : value + unit(row);
     }
 
-    /** Returns the value that the state machine gets for these settings. */
-    private static long stored(Setting setting, QueueSettings settings) {
-        return SettingValues.changed(QueueSettings.DEFAULTS, settings).getOrDefault(setting, setting.initial());
+    private static String unit(QueueSetting row) {
+        return row.kind() == QueueSetting.Kind.TIME ? "ms" : "";
     }
 
     /** Changes one setting, and checks that the copy preserves all others. */
-    private static QueueSettings changed(QueueSetting setting, String value) {
-        QueueSettings changed = QueueSetting.change(Map.of(setting, value)).apply(NON_DEFAULTS);
-        for (QueueSetting each : QueueSetting.ALL) {
-            if (!each.equals(setting)) {
-                assertThat(each.text(changed))
-                        .as("%s, after a change of %s", each.name(), setting.name())
-                        .isEqualTo(each.text(NON_DEFAULTS));
-            }
-        }
+    private static Settings changed(QueueSetting setting, String value) {
+        Settings changed = QueueSetting.change(Map.of(setting.name(), value)).apply(NON_DEFAULTS);
+        var expected = new HashMap<>(SampleSettings.all());
+        expected.put(setting.name(), setting.text(changed));
+        assertThat(SettingValues.byName(changed)).isEqualTo(expected);
         return changed;
     }
 }

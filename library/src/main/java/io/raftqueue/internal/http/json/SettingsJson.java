@@ -2,7 +2,6 @@ package io.raftqueue.internal.http.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
@@ -11,7 +10,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Converts queue settings to and from JSON. Limits are integers; durations are strings such as {@code "30s"}. */
@@ -21,16 +19,21 @@ public final class SettingsJson {
     /**
      * A partial update of a queue.
      *
-     * @param deadLetterQueue the queue that {@code settings} names for dead letters, or null if it names none
+     * @param settings valid values by name
      * @param fifo null if it is not stated
      */
     public record Update(
-            UnaryOperator<QueueSettings> settings,
-            @Nullable String deadLetterQueue,
+            Map<String, String> settings,
             @Nullable Boolean fifo,
             Map<String, String> putLabels,
             Set<String> removeLabels) {
-        /** Whether {@link QueueSettings} can express all of it. */
+        /** Returns the queue that the update names for dead letters, or null if it names none. */
+        public @Nullable String deadLetterQueue() {
+            String queue = settings.getOrDefault(QueueSetting.DEAD_LETTER_QUEUE.name(), "");
+            return queue.isEmpty() ? null : queue;
+        }
+
+        /** Whether it changes nothing that only SQS has. */
         public boolean hasOnlySettings() {
             return fifo == null && putLabels.isEmpty() && removeLabels.isEmpty();
         }
@@ -39,9 +42,9 @@ public final class SettingsJson {
     /** Writes what was added after 0.2.0 only if it is set, because some generated clients fail on unknown fields. */
     public static StringBuilder write(StringBuilder json, QueueDefinition queue) {
         char before = '{';
-        for (QueueSetting setting : QueueSetting.shown(queue.settings())) {
+        for (QueueSetting setting : queue.shown()) {
             json.append(before).append('"').append(setting.name()).append("\":");
-            json.append(value(setting, queue.settings()));
+            json.append(value(setting, queue.text(setting)));
             before = ',';
         }
         if (queue.fifo()) {
@@ -53,9 +56,9 @@ public final class SettingsJson {
         return json.append('}');
     }
 
-    /** Returns the value of one setting as JSON. */
-    public static String value(QueueSetting setting, QueueSettings settings) {
-        return isText(setting) ? Json.quote(setting.text(settings)) : setting.text(settings);
+    /** Returns a valid value of one setting as JSON. */
+    public static String value(QueueSetting setting, String text) {
+        return isText(setting) ? Json.quote(text) : text;
     }
 
     /**
@@ -63,7 +66,7 @@ public final class SettingsJson {
      * unsets an optional setting or a label.
      */
     public static Update read(byte[] body) throws IOException {
-        Map<QueueSetting, String> changes = new LinkedHashMap<>();
+        Map<String, String> changes = new LinkedHashMap<>();
         Map<String, String> putLabels = new LinkedHashMap<>();
         Set<String> removeLabels = new HashSet<>();
         Set<String> seen = new HashSet<>();
@@ -73,24 +76,14 @@ public final class SettingsJson {
                 switch (name) {
                     case "fifo" -> fifo[0] = Json.flag(name, value);
                     case "labels" -> readLabels(value, putLabels, removeLabels);
-                    default -> {
-                        QueueSetting setting = QueueSetting.named(name);
-                        changes.put(setting, text(setting, value));
-                    }
+                    default -> changes.put(name, text(QueueSetting.named(name), value));
                 }
                 if (!seen.add(name)) {
                     throw new IOException(name + " appears twice");
                 }
             });
         }
-        QueueSetting target = QueueSetting.named("deadLetterQueue");
-        return new Update(
-                QueueSetting.change(changes),
-                target.apply(QueueSettings.DEFAULTS, changes.getOrDefault(target, ""))
-                        .deadLetterQueue(),
-                seen.contains("fifo") ? fifo[0] : null,
-                putLabels,
-                removeLabels);
+        return new Update(changes, seen.contains("fifo") ? fifo[0] : null, putLabels, removeLabels);
     }
 
     private static void readLabels(JsonParser labels, Map<String, String> put, Set<String> remove) throws IOException {
@@ -117,8 +110,7 @@ public final class SettingsJson {
                     + ": it is " + setting.kind().syntax + ", without quotes");
         }
         String text = setting.kind() == QueueSetting.Kind.TEXT ? Json.text(setting.name(), value) : value.getText();
-        var unused = setting.apply(QueueSettings.DEFAULTS, text); // before the parser descends into an object or array
-        return text;
+        return setting.checked(text); // before the parser descends into an object or array
     }
 
     /** Whether the value is a JSON string; limits and flags are not. */

@@ -17,11 +17,7 @@ import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.InFlightRequests;
 import io.raftqueue.internal.http.server.Route;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -48,16 +44,7 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
         routes.read(
                 "/openapi.json",
                 Permission.PUBLIC,
-                call -> completed(Response.of(200, Response.JSON, openApiDocument())));
-    }
-
-    private static byte[] openApiDocument() {
-        try (InputStream file = AdminRoutes.class.getResourceAsStream("/io/raftqueue/http/openapi.json")) {
-            return Objects.requireNonNull(file, "openapi.json is missing in the jar")
-                    .readAllBytes();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+                call -> completed(Response.of(200, Response.JSON, OpenApiDocument.bytes())));
     }
 
     private CompletableFuture<Response> members(Call call) {

@@ -6,7 +6,6 @@ import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -25,8 +24,10 @@ import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.http.server.ResponseMemory;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.ReplicatedQueueStats.Settings;
 import io.raftqueue.internal.queue.Setting;
-import io.raftqueue.internal.settings.QueueDefinition;
+import io.raftqueue.internal.settings.NodeSettings;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
@@ -36,7 +37,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -274,15 +274,10 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         json.append(",\"expired\":").append(queue.expired());
         json.append(",\"purged\":").append(queue.purged());
         json.append(",\"refused\":").append(queue.refused());
-        return SettingsJson.write(json.append(",\"settings\":"), definition(queue))
+        return SettingsJson.write(
+                        json.append(",\"settings\":"), NodeSettings.of(node).definition(queue))
                 .append('}')
                 .toString();
-    }
-
-    private QueueDefinition definition(QueueStats queue) {
-        RawQueues raw = NodeInternals.of(node).rawQueues();
-        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue.name());
-        return stats == null ? QueueDefinition.of(queue.settings()) : QueueDefinition.of(stats);
     }
 
     private CompletableFuture<Response> configure(Call call) {
@@ -304,7 +299,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         RawQueues raw = NodeInternals.of(node).rawQueues();
         CompletableFuture<Void> done;
         if (update.hasOnlySettings()) {
-            done = node.configureQueue(name, update.settings(), timeout);
+            done = NodeSettings.of(node).changeSettings(name, update.settings(), timeout);
         } else if (raw == null) {
             throw Problem.MALFORMED.reject("this node does not support fifo and labels: leave them out");
         } else {
@@ -316,20 +311,17 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     /** Applies settings together with the FIFO flag and labels, in one step. */
     private static CompletableFuture<Void> define(RawQueues raw, String name, SettingsJson.Update update) {
         ReplicatedQueueStats existing = raw.stats(name);
-        QueueDefinition before =
-                existing == null ? QueueDefinition.of(QueueSettings.DEFAULTS) : QueueDefinition.of(existing);
-        QueueSettings after = update.settings().apply(before.settings());
-        Map<Setting, Long> changed = SettingValues.changed(before.settings(), after);
-        if (update.fifo() != null && update.fifo() != before.fifo()) {
+        Settings before = existing == null ? Settings.INITIAL : existing.settings();
+        Settings after = QueueSetting.change(update.settings()).apply(before);
+        Map<Setting, Long> changed = SettingValues.changed(before, after);
+        if (update.fifo() != null && update.fifo() != before.isFifo()) {
             if (existing != null) {
-                throw Problem.MALFORMED.reject("nothing was changed: fifo of queue " + name + " is " + before.fifo()
+                throw Problem.MALFORMED.reject("nothing was changed: fifo of queue " + name + " is " + before.isFifo()
                         + ", and it is fixed when a queue is created");
             }
             changed.put(Setting.FIFO, 1L);
         }
-        String target = Objects.equals(before.settings().deadLetterQueue(), after.deadLetterQueue())
-                ? null
-                : Objects.requireNonNullElse(after.deadLetterQueue(), "");
+        String target = SettingValues.changedDeadLetterQueue(before, after);
         var change = new RawQueues.Change(changed, target, update.putLabels(), update.removeLabels());
         return existing != null
                 ? raw.update(name, change)

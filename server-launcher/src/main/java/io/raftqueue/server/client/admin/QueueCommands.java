@@ -3,7 +3,6 @@ package io.raftqueue.server.client.admin;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.util.RawValue;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
@@ -85,7 +84,7 @@ public final class QueueCommands {
             customSynopsis = "queue set QUEUE [NAME=VALUE ...] [OPTIONS]",
             description =
                     "Change a queue's settings, such as maxDeliveries=5, lease=5m or rateLimit=10/s, and show them. "
-                            + "rateLimit, maxLeased, deadLetterQueue and maxMessageBytes are shown only while they are set; an empty value unsets them.",
+                            + "Optional settings, such as rateLimit and deadLetterQueue, are shown only while they are set; an empty value unsets them.",
             footer = {"", EXIT_CODES, "3 if the queue does not exist."})
     public static final class SetSettings implements Callable<Integer> {
         @Parameters(
@@ -115,8 +114,7 @@ public final class QueueCommands {
                 try {
                     QueueSetting setting = QueueSetting.named(change.substring(0, equals));
                     String text = change.substring(equals + 1).strip();
-                    QueueSettings changed = setting.apply(QueueSettings.DEFAULTS, text);
-                    json.putRawValue(setting.name(), new RawValue(SettingsJson.value(setting, changed)));
+                    json.putRawValue(setting.name(), new RawValue(SettingsJson.value(setting, setting.checked(text))));
                 } catch (IllegalArgumentException e) {
                     throw CommandFailure.usage(CommandFailure.oneLine(e));
                 }

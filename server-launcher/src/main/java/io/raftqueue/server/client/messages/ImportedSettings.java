@@ -3,8 +3,8 @@ package io.raftqueue.server.client.messages;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.raftqueue.QueueSettings;
 import io.raftqueue.internal.http.json.SettingsJson;
+import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import java.io.IOException;
@@ -14,20 +14,13 @@ import java.util.Map;
 
 /** Applies the queue settings of an export, each before or after the messages. */
 final class ImportedSettings {
-    private static final String DEAD_LETTER_QUEUE = "deadLetterQueue";
+    /** Its target must exist, and may come later in the input. */
+    private static final String DEAD_LETTER_QUEUE = QueueSetting.DEAD_LETTER_QUEUE.name();
 
-    /**
-     * These would reject, delay or expire messages that the original queue had already accepted, or keep an
-     * interrupted import from being resumed. A dead-letter queue must exist, and may come later in the input.
-     */
-    private static final List<String> APPLIED_LAST = List.of(
-            "maxMessages",
-            "maxBytes",
-            "delay",
-            "timeToLive",
-            "deduplicationWindow",
-            "maxMessageBytes",
-            DEAD_LETTER_QUEUE);
+    private static final List<String> APPLIED_LAST = QueueSetting.ALL.stream()
+            .filter(QueueSetting::importedLast)
+            .map(QueueSetting::name)
+            .toList();
 
     private final ClusterClient cluster;
     private final Map<String, ObjectNode> byQueue = new LinkedHashMap<>();
@@ -43,7 +36,7 @@ final class ImportedSettings {
      */
     void begin(String queue, byte[] json) throws IOException, InterruptedException {
         try {
-            var unused = SettingsJson.read(json).settings().apply(QueueSettings.DEFAULTS);
+            var unused = SettingsJson.read(json);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

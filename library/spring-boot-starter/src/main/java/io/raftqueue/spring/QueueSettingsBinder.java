@@ -1,0 +1,75 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.text.TimeText;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
+import org.springframework.boot.context.properties.bind.AbstractBindHandler;
+import org.springframework.boot.context.properties.bind.BindContext;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.BindResult;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * Binds {@code raftqueue.queues.NAME.*} from the library's table of settings, because
+ * {@link RaftQueueProperties.Queue} is released and gains no components. It takes part in the binding of
+ * {@link RaftQueueProperties}, so that Spring's check for unknown properties accepts exactly these names.
+ */
+final class QueueSettingsBinder implements ConfigurationPropertiesBindHandlerAdvisor {
+    private static final ConfigurationPropertyName QUEUES = ConfigurationPropertyName.of("raftqueue.queues");
+
+    private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
+
+    /** Returns the values of the settings, by queue and by name. Complete once the properties have been bound. */
+    Map<String, Map<String, String>> byQueue() {
+        return Map.copyOf(byQueue);
+    }
+
+    @Override
+    public BindHandler apply(BindHandler parent) {
+        return new AbstractBindHandler(parent) {
+            @Override
+            public void onFinish(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, @Nullable Object result)
+                    throws Exception {
+                if (QUEUES.isParentOf(name)) {
+                    bindQueue(context.getBinder(), name, parent);
+                }
+                super.onFinish(name, target, context, result);
+            }
+        };
+    }
+
+    private void bindQueue(Binder binder, ConfigurationPropertyName queue, BindHandler handler) {
+        var values = new LinkedHashMap<String, String>();
+        for (QueueSetting setting : QueueSetting.ALL) {
+            ConfigurationPropertyName name =
+                    queue.append(setting.name().replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT));
+            BindResult<String> text = switch (setting.kind()) {
+                case COUNT ->
+                    binder.bind(name, Bindable.of(Long.class), handler).map(String::valueOf);
+                case BYTES ->
+                    binder.bind(name, Bindable.of(DataSize.class), handler).map(size -> Long.toString(size.toBytes()));
+                case TIME ->
+                    binder.bind(name, Bindable.of(Duration.class), handler)
+                            .map(time -> TimeText.of(SettingValues.millis(time)));
+                case FLAG ->
+                    binder.bind(name, Bindable.of(Boolean.class), handler).map(String::valueOf);
+                case TEXT -> binder.bind(name, Bindable.of(String.class), handler);
+            };
+            text.ifBound(value -> values.put(setting.name(), value));
+        }
+        if (!values.isEmpty()) {
+            byQueue.put(queue.getLastElement(ConfigurationPropertyName.Form.ORIGINAL), values);
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.jmx.QueueMXBean;
+import io.raftqueue.simulation.SampleSettings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.management.ManagementFactory;
+import java.lang.reflect.Proxy;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+import javax.management.JMX;
+import javax.management.MBeanServer;
+import javax.management.ObjectName;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Every setting in {@link QueueSetting#ALL} can be changed and read through every interface. The starter's
+ * {@code ModesTest} and {@code WebUiTest} check the remaining two.
+ */
+class EverySettingTest extends ProxiedNodeFixture {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final Map<String, String> samples = SampleSettings.all();
+
+    @BeforeEach
+    void createDeadLetterQueue() {
+        node.queue(SampleSettings.DEAD_LETTER_QUEUE, PayloadCodec.raw()).changeSettings(Map.of());
+    }
+
+    private void assertShownAndStored(Map<String, String> shown) {
+        assertThat(shown).isEqualTo(samples);
+        assertThat(queue.settings()).containsExactlyEntriesOf(samples);
+    }
+
+    private static Map<String, String> texts(JsonNode object) {
+        var texts = new LinkedHashMap<String, String>();
+        object.properties()
+                .forEach(field -> texts.put(field.getKey(), field.getValue().asText()));
+        return texts;
+    }
+
+    private static HttpAdapter serve(RaftNode served) {
+        return HttpAdapter.builder(served).address("127.0.0.1:0").start();
+    }
+
+    private static JsonNode get(HttpAdapter http, String path) throws IOException {
+        try (InputStream body =
+                URI.create("http://" + http.address() + path).toURL().openStream()) {
+            return JSON.readTree(body);
+        }
+    }
+
+    private void put(HttpAdapter http, JsonNode settings) throws IOException {
+        var connection = (HttpURLConnection) URI.create("http://" + http.address() + "/queues/" + name)
+                .toURL()
+                .openConnection();
+        connection.setRequestMethod("PUT");
+        connection.setRequestProperty("Content-Type", "application/json");
+        connection.setDoOutput(true);
+        try (OutputStream body = connection.getOutputStream()) {
+            body.write(JSON.writeValueAsBytes(settings));
+        }
+        assertThat(connection.getResponseCode()).isEqualTo(201);
+    }
+
+    @Test
+    void java() {
+        QueueSetting.ALL.forEach(each -> assertThat(queue.settings()).containsEntry(each.name(), each.defaultText()));
+        queue.changeSettings(samples);
+        queue.configure(unchanged -> unchanged);
+        assertShownAndStored(queue.settings());
+    }
+
+    @Test
+    void anInvalidChangeChangesNothing() {
+        Map<String, String> before = queue.settings();
+        Map.of("nope", "1", "maxDeliveries", "1000001", "lease", "soon", "deadLetterQueue", "missing")
+                .forEach((setting, value) -> assertThatThrownBy(
+                                () -> queue.changeSettings(Map.of("paused", "true", setting, value)))
+                        .isInstanceOf(IllegalArgumentException.class)
+                        .hasMessageContaining(setting));
+        assertThat(queue.settings()).isEqualTo(before);
+    }
+
+    @Test
+    void client() {
+        try (HttpAdapter http = serve(node);
+                RaftQueueClient client =
+                        RaftQueueClient.builder().to("http://" + http.address()).open()) {
+            RaftQueue<String> remote = client.queue(name, PayloadCodec.string());
+            remote.changeSettings(samples);
+            assertShownAndStored(remote.settings());
+        }
+    }
+
+    /** Writes each value with the type that the OpenAPI document gives it. */
+    @Test
+    void httpAndOpenApi() throws IOException {
+        try (HttpAdapter http = serve(node)) {
+            JsonNode schemas = get(http, "/openapi.json").at("/components/schemas/Settings/properties");
+            ObjectNode body = JSON.createObjectNode();
+            for (QueueSetting setting : QueueSetting.ALL) {
+                JsonNode schema = schemas.path(setting.name());
+                assertThat(schema.path("description").asText()).isEqualTo(setting.help());
+                String value = SampleSettings.of(setting);
+                switch (schema.path("type").asText()) {
+                    case "integer" -> body.put(setting.name(), Long.parseLong(value));
+                    case "boolean" -> body.put(setting.name(), Boolean.parseBoolean(value));
+                    default -> body.put(setting.name(), value);
+                }
+            }
+            put(http, body);
+            assertShownAndStored(texts(get(http, "/queues/" + name).path("settings")));
+        }
+    }
+
+    @Test
+    void httpOnAWrapperOfTheNode() throws IOException {
+        RaftNode wrapper = (RaftNode) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {RaftNode.class},
+                (proxy, method, arguments) -> method.invoke(node, arguments));
+        try (HttpAdapter http = serve(wrapper)) {
+            put(http, JSON.createObjectNode().put("lease", "5m").put("rateLimit", "3/s"));
+            assertThat(texts(get(http, "/queues/" + name).path("settings")))
+                    .containsEntry("lease", "5m")
+                    .containsEntry("rateLimit", "3/s");
+        }
+    }
+
+    @Test
+    void commandLine() throws IOException {
+        CommandRun set = run(Stream.concat(
+                        Stream.of("set", name, "--json"),
+                        samples.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()))
+                .toArray(String[]::new));
+        assertThat(set.code()).as(set.err()).isZero();
+        assertShownAndStored(texts(JSON.readTree(set.out())));
+    }
+
+    @Test
+    void jmx() throws Exception {
+        queue.changeSettings(Map.of());
+        MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+        var pattern = new ObjectName("io.raftqueue:type=Queue,name=" + name + ",*");
+        await().until(() -> !server.queryNames(pattern, null).isEmpty());
+        QueueMXBean bean = JMX.newMXBeanProxy(
+                server, server.queryNames(pattern, null).iterator().next(), QueueMXBean.class);
+        samples.forEach(bean::changeSetting);
+        assertShownAndStored(bean.getSettings());
+    }
+
+    @Test
+    void exportAndImport(@TempDir Path directory) throws IOException, InterruptedException {
+        try (RaftNode old = RaftNode.builder().directory(directory).standalone().start()) {
+            old.queue(SampleSettings.DEAD_LETTER_QUEUE, PayloadCodec.raw()).changeSettings(Map.of());
+            old.queue(name, PayloadCodec.raw()).changeSettings(samples);
+            old.snapshot().join(); // so that the export reads the settings from a snapshot, not from the log
+        }
+        CommandRun imported = runWithStdin(ExportImportTest.export(directory), "import", "--settings");
+        assertThat(imported.code()).as(imported.err()).isZero();
+        assertThat(queue.settings()).isEqualTo(samples);
+    }
+}
