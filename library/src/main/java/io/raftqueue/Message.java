@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ public record Message<T>(
         @Nullable String key) {
     /** Returns the message group, or null if there is none. */
     public @Nullable String group() {
-        return headers.get(":group");
+        return headers.get(ReservedHeaders.GROUP);
     }
 
     /**
@@ -34,8 +35,7 @@ public record Message<T>(
      * @since 0.3.0
      */
     public int priority() {
-        String digit = headers.get(":priority");
-        return digit != null && digit.matches("[0-9]") ? Integer.parseInt(digit) : 0;
+        return ReservedHeaders.priority(headers.get(ReservedHeaders.PRIORITY));
     }
 
     /**
@@ -45,6 +45,6 @@ public record Message<T>(
      * @since 0.3.0
      */
     public @Nullable String name() {
-        return headers.get(":name");
+        return headers.get(ReservedHeaders.NAME);
     }
 }

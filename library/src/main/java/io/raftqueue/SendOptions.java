@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.PrintableAscii;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
@@ -62,7 +63,7 @@ public record SendOptions(
             throw new IllegalArgumentException("a group name must have 1 to 128 characters, not " + group.length());
         }
         for (String header : headers.keySet()) {
-            if (header.startsWith(":")) {
+            if (ReservedHeaders.isReserved(header) && !ReservedHeaders.isOptionWithoutComponent(header)) {
                 throw new IllegalArgumentException("header \"" + header
                         + "\" is not usable: names that start with a colon are reserved; omit it, and set a"
                         + " group with group(message.group())");

@@ -2,6 +2,7 @@ package io.raftqueue.jmx;
 
 import io.raftqueue.MessageStatus;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -42,8 +43,6 @@ public record MessageRow(
         int bytes,
         String payload) {
     private static final int MAX_PAYLOAD_CHARS = 1_000;
-    /** The header that stores the group. */
-    private static final String GROUP = ":group";
 
     /**
      * Creates a row for a ready message.
@@ -82,7 +81,7 @@ public record MessageRow(
     static MessageRow of(MessageStatus<EncodedMessage> status) {
         EncodedMessage message = status.message().payload();
         Map<String, String> headers = new TreeMap<>(message.headers());
-        String group = headers.remove(GROUP);
+        String group = headers.remove(ReservedHeaders.GROUP);
         return new MessageRow(
                 message.id(),
                 status.state().name().toLowerCase(Locale.ROOT),

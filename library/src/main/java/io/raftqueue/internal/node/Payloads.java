@@ -8,6 +8,7 @@ import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 
@@ -55,18 +56,21 @@ final class Payloads<T> {
         }
         var headers = new LinkedHashMap<>(encoded.headers());
         // Only the options schedule a message. A forwarded copy must not replace others or show what it does not have.
-        headers.remove(MessageBody.PRIORITY);
-        headers.remove(MessageBody.NAME);
+        // It keeps its group, as in every release.
+        if (!headers.isEmpty()) {
+            headers.keySet()
+                    .removeIf(name -> ReservedHeaders.OPTIONS.contains(name) && !name.equals(ReservedHeaders.GROUP));
+        }
         headers.putAll(options.headers());
         traces.addTo(headers, options.key() != null);
         if (options.group() != null) {
-            headers.put(MessageBody.GROUP, options.group());
+            headers.put(ReservedHeaders.GROUP, options.group());
         }
         if (options.priority() > 0) {
-            headers.put(MessageBody.PRIORITY, Integer.toString(options.priority()));
+            headers.put(ReservedHeaders.PRIORITY, Integer.toString(options.priority()));
         }
         if (options.name() != null) {
-            headers.put(MessageBody.NAME, options.name());
+            headers.put(ReservedHeaders.NAME, options.name());
         }
         var message = new MessageBody(
                 encoded.bytes(), encoded.contentType(), headers, System.currentTimeMillis(), options.key());
@@ -79,7 +83,7 @@ final class Payloads<T> {
         MessageBody encoded = encode(payload, SendOptions.none());
         var headers = new LinkedHashMap<>(original.headers());
         encoded.headers().forEach((name, value) -> {
-            if (!MessageBody.isTraceHeader(name) && !name.startsWith(":")) {
+            if (!MessageBody.isTraceHeader(name) && !ReservedHeaders.isReserved(name)) {
                 headers.put(name, value);
             }
         });

@@ -5,6 +5,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -48,7 +49,7 @@ record StoredBody(StoredMessage message, MessageBody body) {
     /** A listing shows a name only once among waiting messages, and an export must not replace one by the other. */
     static MessageBody withoutName(MessageBody body) {
         var headers = new TreeMap<>(body.headers());
-        headers.remove(MessageBody.NAME);
+        headers.remove(ReservedHeaders.NAME);
         return body.withHeaders(headers);
     }
 

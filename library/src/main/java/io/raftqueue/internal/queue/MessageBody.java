@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -109,31 +110,21 @@ public final class MessageBody {
         return key;
     }
 
-    /** The reserved header that holds the message's group. Users cannot set a header with this name. */
-    public static final String GROUP = ":group";
-
     /** The group of the message, or null. */
     public @Nullable String group() {
-        return headers.get(GROUP);
+        return headers.get(ReservedHeaders.GROUP);
     }
-
-    /** The reserved header that holds the message's priority, as one digit, unless it is 0. */
-    public static final String PRIORITY = ":priority";
 
     public static final int MAX_PRIORITY = 9;
 
     /** The priority of the message; 0 if its header is missing or malformed. */
     public int priority() {
-        String digit = headers.get(PRIORITY);
-        return digit == null || digit.length() != 1 ? 0 : Math.max(0, "0123456789".indexOf(digit.charAt(0)));
+        return ReservedHeaders.priority(headers.get(ReservedHeaders.PRIORITY));
     }
-
-    /** The reserved header that holds the name with which the message was sent. */
-    public static final String NAME = ":name";
 
     /** The name of the message, or null. */
     public @Nullable String name() {
-        return headers.get(NAME);
+        return headers.get(ReservedHeaders.NAME);
     }
 
     /** Returns a copy with other headers. */

@@ -4,6 +4,7 @@ import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,13 +44,13 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
          */
         public Rewritten prepare(StoredMessage message, MessageBody body, @Nullable String error) {
             var headers = new TreeMap<>(body.headers());
-            headers.remove(MessageBody.NAME);
-            headers.remove(Origin.ERROR_HEADER);
+            headers.remove(ReservedHeaders.NAME);
+            headers.remove(ReservedHeaders.ERROR);
             if (error != null) {
-                headers.put(Origin.ERROR_HEADER, error);
+                headers.put(ReservedHeaders.ERROR, error);
             }
             headers.put(
-                    Origin.HEADER,
+                    ReservedHeaders.ORIGIN,
                     Origin.afterMove(body.headers(), queue, message.id(), message.deliveries())
                             .header());
             return new Rewritten(message.id(), message.bodyQueue(), message.body(), body.withHeaders(headers));

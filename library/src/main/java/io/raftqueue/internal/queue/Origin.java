@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -14,14 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param source the queue that it was last moved from
  */
 public record Origin(String queue, long id, long deliveries, String source) {
-    public static final String HEADER = ":origin";
-
-    /** The reserved header with the last error of a moved message. */
-    public static final String ERROR_HEADER = ":error";
-
     /** Returns the origin in these headers, or null if they have no valid one. */
     public static @Nullable Origin of(Map<String, String> headers) {
-        String header = headers.get(HEADER);
+        String header = headers.get(ReservedHeaders.ORIGIN);
         String[] parts = header == null ? new String[0] : header.split(" ", -1);
         boolean valid = parts.length == 4
                 && Name.isValid(parts[0])

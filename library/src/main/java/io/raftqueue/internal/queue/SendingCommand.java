@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.EncodedMessages.WithOptions;
 import io.raftqueue.internal.text.MessageName;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.PrintableAscii;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.List;
@@ -240,7 +241,7 @@ public sealed interface SendingCommand extends Command {
                         "a message of a group is in order with the others: it has no priority and no name");
             }
             if (scheduling.isNamed() && message.name() == null) {
-                throw new IllegalArgumentException("a named message has no header " + MessageBody.NAME);
+                throw new IllegalArgumentException("a named message has no header " + ReservedHeaders.NAME);
             }
             if (delayMillis < -1
                     || delayMillis > Setting.DELAY.max()

@@ -23,6 +23,7 @@ import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -260,7 +261,7 @@ class RestartAfterEveryCommandTest {
         private SendingCommand.OutgoingMessage job() {
             var scheduling = new Scheduling(random.nextInt(3), Scheduling.OnName.values()[random.nextInt(3)], false);
             Map<String, String> headers =
-                    scheduling.isNamed() ? Map.of(MessageBody.NAME, "n" + random.nextInt(2)) : Map.of();
+                    scheduling.isNamed() ? Map.of(ReservedHeaders.NAME, "n" + random.nextInt(2)) : Map.of();
             return new SendingCommand.OutgoingMessage(message().withHeaders(headers), -1, -1, scheduling);
         }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.EnumSet;
@@ -189,7 +190,7 @@ class GoldenSnapshotTest {
         Map<Setting, Long> limits =
                 Map.of(Setting.MAX_LEASED, 3L, Setting.RATE_MESSAGES, 10L, Setting.MAX_MESSAGE_BYTES, 9L);
         var named = new SendingCommand.OutgoingMessage(
-                message(5, 4_000).withHeaders(Map.of(MessageBody.NAME, "n")),
+                message(5, 4_000).withHeaders(Map.of(ReservedHeaders.NAME, "n")),
                 -1,
                 -1,
                 new Scheduling(5, Scheduling.OnName.REPLACE, false));

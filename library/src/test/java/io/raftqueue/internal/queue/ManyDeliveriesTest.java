@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.time.Duration;
@@ -36,7 +37,7 @@ class ManyDeliveriesTest {
         int groups = 1_000;
         List<MessageBody> all = new ArrayList<>();
         for (int i = 0; i < 5 * groups; i++) {
-            Map<String, String> group = Map.of(MessageBody.GROUP, "customer-" + i % groups);
+            Map<String, String> group = Map.of(ReservedHeaders.GROUP, "customer-" + i % groups);
             all.add(new MessageBody(new byte[1], "text/plain", group, 0, null));
         }
         apply(1, new Command.SendAll("orders", all));
@@ -90,7 +91,7 @@ class ManyDeliveriesTest {
     @Test
     void messagesBetweenGroupedOnesKeepTheirSizeWhenLeased() {
         MessageBody large = new MessageBody(new byte[1_000], "text/plain", Map.of(), 0, null);
-        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(MessageBody.GROUP, "g"), 0, null);
+        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
         List<MessageBody> all = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             all.add(i % 10 == 0 ? large : grouped);
@@ -185,7 +186,7 @@ class ManyDeliveriesTest {
     @ValueSource(longs = {0, 1})
     void expiryBehindOldMessagesDoesNotStallTheNode(long keep) {
         MessageBody plain = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
-        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(MessageBody.GROUP, "g"), 0, null);
+        MessageBody grouped = new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
         List<MessageBody> mixed = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             mixed.add(plain);

@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -430,7 +431,7 @@ class ReleasedHistoriesTest {
                             ? new MessageBody(
                                     message.payload(),
                                     "",
-                                    Map.of(MessageBody.GROUP, "g" + random.nextInt(9)),
+                                    Map.of(ReservedHeaders.GROUP, "g" + random.nextInt(9)),
                                     message.sentAtMillis(),
                                     null)
                             : message,

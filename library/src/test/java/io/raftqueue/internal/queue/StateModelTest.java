@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -625,10 +626,10 @@ class StateModelTest {
             Scheduling.OnName onName = Scheduling.OnName.values()[random.nextInt(3)];
             Map<String, String> headers = new HashMap<>();
             if (priority > 0) {
-                headers.put(MessageBody.PRIORITY, String.valueOf(priority));
+                headers.put(ReservedHeaders.PRIORITY, String.valueOf(priority));
             }
             if (onName != Scheduling.OnName.UNNAMED) {
-                headers.put(MessageBody.NAME, "n" + random.nextInt(2));
+                headers.put(ReservedHeaders.NAME, "n" + random.nextInt(2));
             }
             String key = random.nextInt(6) == 0 ? "j" + priority + onName : null;
             return new SendingCommand.OutgoingMessage(
@@ -704,7 +705,7 @@ class StateModelTest {
                 MessageBody message = new MessageBody(
                         new byte[random.nextInt(20) == 0 ? 9 : key % 6],
                         "text/plain",
-                        grouped ? Map.of(MessageBody.GROUP, "g" + key % 3) : Map.of(),
+                        grouped ? Map.of(ReservedHeaders.GROUP, "g" + key % 3) : Map.of(),
                         random.nextInt(100_000),
                         key < 6 ? "k" + key + grouped : null);
                 sendings.add(new SendingCommand.OutgoingMessage(

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -309,7 +310,7 @@ final class StateScript implements Changes {
         }
         MessageBody plain = message(parts.group(1));
         Map<String, String> headers = new TreeMap<>();
-        Map.of(MessageBody.GROUP, 2, MessageBody.PRIORITY, 6, MessageBody.NAME, 8)
+        Map.of(ReservedHeaders.GROUP, 2, ReservedHeaders.PRIORITY, 6, ReservedHeaders.NAME, 8)
                 .forEach((header, group) -> headers.compute(header, (name, none) -> parts.group(group)));
         Scheduling.OnName onName = parts.group(7) == null
                 ? Scheduling.OnName.UNNAMED

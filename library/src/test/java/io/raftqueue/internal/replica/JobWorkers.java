@@ -16,6 +16,7 @@ import io.raftqueue.internal.queue.Scheduling;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.queue.StoredMessage;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -106,9 +107,9 @@ final class JobWorkers implements SimulatedWorkers {
                 4 * nodes.random.nextInt(3),
                 Scheduling.OnName.values()[Math.max(0, nodes.random.nextInt(4) - 1)],
                 false);
-        Map<String, String> headers = new HashMap<>(Map.of(MessageBody.PRIORITY, "" + scheduling.priority()));
+        Map<String, String> headers = new HashMap<>(Map.of(ReservedHeaders.PRIORITY, "" + scheduling.priority()));
         if (scheduling.isNamed()) {
-            headers.put(MessageBody.NAME, "n" + nodes.random.nextInt(3));
+            headers.put(ReservedHeaders.NAME, "n" + nodes.random.nextInt(3));
         }
         String retryId = scheduling.isNamed() ? null : "attempt-" + nextValue;
         Command send = new SendingCommand.SendEach(

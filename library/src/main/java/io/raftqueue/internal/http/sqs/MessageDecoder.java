@@ -4,6 +4,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.spi.RawQueues.Received;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,7 +72,7 @@ final class MessageDecoder {
     }
 
     private void addAttributes(Map<String, String> headers, SortedMap<String, MessageAttribute> attributes) {
-        Map<String, String> types = ReservedHeaders.parseTypes(headers.get(ReservedHeaders.TYPES));
+        Map<String, String> types = AttributeTypes.parse(headers.get(ReservedHeaders.TYPES));
         headers.forEach((name, value) -> {
             if (attributes.size() < MessageAttribute.MAX_COUNT
                     && MessageAttribute.isValidName(name)

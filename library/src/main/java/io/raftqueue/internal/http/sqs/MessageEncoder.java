@@ -5,6 +5,7 @@ import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -58,7 +59,7 @@ final class MessageEncoder {
         var headers = new HashMap<String, String>();
         attributes.forEach((name, attribute) -> headers.put(name, attribute.value()));
         system.values().forEach(trace -> headers.put(ReservedHeaders.TRACE, trace.value()));
-        String types = ReservedHeaders.formatTypes(attributes);
+        String types = AttributeTypes.format(attributes);
         if (!types.isEmpty()) {
             headers.put(ReservedHeaders.TYPES, types);
         }
@@ -133,7 +134,7 @@ final class MessageEncoder {
         if (group == null) {
             throw Struct.missing(Field.MESSAGE_GROUP_ID);
         }
-        headers.put(MessageBody.GROUP, group);
+        headers.put(ReservedHeaders.GROUP, group);
         if (id == null) {
             if (!QueueAttribute.CONTENT_BASED_DEDUPLICATION.label(queue).equals("true")) {
                 throw invalid("the message needs a MessageDeduplicationId, or the queue ContentBasedDeduplication");

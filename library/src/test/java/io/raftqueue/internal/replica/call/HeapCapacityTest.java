@@ -13,6 +13,7 @@ import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class HeapCapacityTest {
     private static final MessageBody PLAIN = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
     private static final MessageBody GROUPED =
-            new MessageBody(new byte[1], "text/plain", Map.of(MessageBody.GROUP, "g"), 0, null);
+            new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
 
     private final HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000));
     private final QueueState state = new QueueState();

@@ -5,7 +5,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
-import io.raftqueue.internal.http.json.ReservedHeaders;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;

@@ -4,7 +4,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.http.json.ReservedHeaders;
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

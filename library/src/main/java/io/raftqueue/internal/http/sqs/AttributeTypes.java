@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.text.ReservedHeaders;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -8,24 +9,12 @@ import java.util.Map;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** The headers in which a stored message keeps what only SQS has. They are stored data, so they must not change. */
-final class ReservedHeaders {
-    /** The types of the attributes that are not plain strings, as a form: {@code count=Number&logo=Binary.png}. */
-    static final String TYPES = ":types";
+/** Converts the types of a message's attributes to and from the header {@link ReservedHeaders#TYPES}. */
+final class AttributeTypes {
+    private AttributeTypes() {}
 
-    /** The {@code MessageGroupId} in a standard queue, where it must not hold other messages back. */
-    static final String TENANT = ":tenant";
-
-    /** The {@code MessageDeduplicationId}, if the idempotency key is a hash of it and the group. */
-    static final String DEDUPLICATION_ID = ":dedup";
-
-    /** The {@code AWSTraceHeader}. */
-    static final String TRACE = ":trace";
-
-    private ReservedHeaders() {}
-
-    /** Returns the value of {@link #TYPES}; empty if the header is not needed. */
-    static String formatTypes(Map<String, MessageAttribute> attributes) {
+    /** Returns the value of the header; empty if the header is not needed. */
+    static String format(Map<String, MessageAttribute> attributes) {
         var types = new StringJoiner("&");
         attributes.forEach((name, attribute) -> {
             if (!attribute.type().equals(MessageAttribute.STRING)) {
@@ -35,8 +24,8 @@ final class ReservedHeaders {
         return types.toString();
     }
 
-    /** Parses {@link #TYPES}. An import can store any text there, so malformed parts are kept for the caller to reject. */
-    static Map<String, String> parseTypes(@Nullable String header) {
+    /** Parses the header. An import can store any text there, so malformed parts are kept for the caller to reject. */
+    static Map<String, String> parse(@Nullable String header) {
         if (header == null) {
             return Map.of();
         }

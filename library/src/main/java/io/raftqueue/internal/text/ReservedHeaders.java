@@ -1,0 +1,76 @@
+package io.raftqueue.internal.text;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The message headers whose names start with a colon, which users cannot set as headers. They are stored data, so their
+ * names and formats must not change. An import or a codec can store any text in them.
+ */
+public final class ReservedHeaders {
+    /** The message group. */
+    public static final String GROUP = ":group";
+
+    /** The priority, as one digit, unless it is 0. */
+    public static final String PRIORITY = ":priority";
+
+    /** The name with which the message was sent. */
+    public static final String NAME = ":name";
+
+    /** The headers that store a send option, which has the same name without the colon. A new one goes last. */
+    public static final List<String> OPTIONS = List.of(GROUP, PRIORITY, NAME);
+
+    /** Where a message in a dead-letter queue came from. */
+    public static final String ORIGIN = ":origin";
+
+    /** The last error of a message that was moved to a dead-letter queue. */
+    public static final String ERROR = ":error";
+
+    /** The types of the SQS attributes that are not plain strings, as a form: {@code count=Number&logo=Binary.png}. */
+    public static final String TYPES = ":types";
+
+    /** The SQS {@code MessageGroupId} in a standard queue, where it must not hold other messages back. */
+    public static final String TENANT = ":tenant";
+
+    /** The SQS {@code MessageDeduplicationId}, if the idempotency key is a hash of it and the group. */
+    public static final String DEDUPLICATION_ID = ":dedup";
+
+    /** The SQS {@code AWSTraceHeader}. */
+    public static final String TRACE = ":trace";
+
+    /** These only describe a message, so a copy keeps them. */
+    private static final Set<String> DESCRIPTIVE = Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE);
+
+    private ReservedHeaders() {}
+
+    public static boolean isReserved(String header) {
+        return header.startsWith(":");
+    }
+
+    /**
+     * Whether {@code SendOptions} keeps this option among its headers. That holds for every option after {@link #NAME},
+     * because the record is released and gains no components.
+     */
+    public static boolean isOptionWithoutComponent(String header) {
+        return OPTIONS.indexOf(header) > OPTIONS.indexOf(NAME);
+    }
+
+    /** Returns the priority in a value of {@link #PRIORITY}; 0 if it is missing or malformed. */
+    public static int priority(@Nullable String digit) {
+        return digit == null || digit.length() != 1 ? 0 : Math.max(0, "0123456789".indexOf(digit.charAt(0)));
+    }
+
+    /**
+     * Removes the reserved headers that a copy of a message keeps, and returns them. They are sent as headers of the
+     * payload, through the raw codec.
+     */
+    public static Map<String, String> extractDescriptive(Map<String, String> headers) {
+        var descriptive = new HashMap<>(headers);
+        descriptive.keySet().retainAll(DESCRIPTIVE);
+        headers.keySet().removeAll(descriptive.keySet());
+        return descriptive;
+    }
+}
