@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Immutable options for a send: {@code SendOptions.none().key("order-17").group("customer-42")}.
  *
- * <p>Do not use this type in record patterns: releases add components, and such a pattern then no longer compiles. The
- * constructors and accessors of earlier releases remain.
+ * <p>This record gains no further components. A later option has methods here, and is kept among the headers under a
+ * reserved name.
  *
  * @param key the idempotency key: 1 to 128 printable ASCII characters, or null. Within the queue's
  *     {@link QueueSettings#deduplicationWindow()}, a message with this key is stored only once, no matter how often and

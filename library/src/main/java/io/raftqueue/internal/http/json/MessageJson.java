@@ -77,17 +77,11 @@ public final class MessageJson {
             out.write(",\"key\":" + Json.quote(message.key()));
         }
         var declared = new TreeMap<>(message.headers());
-        String group = declared.remove(ReservedHeaders.GROUP);
-        if (group != null) {
-            out.write(",\"group\":" + Json.quote(group));
-        }
-        int priority = ReservedHeaders.priority(declared.remove(ReservedHeaders.PRIORITY));
-        if (priority > 0) {
-            out.write(",\"priority\":" + priority);
-        }
-        String name = declared.remove(ReservedHeaders.NAME);
-        if (name != null) {
-            out.write(",\"name\":" + Json.quote(name));
+        for (String header : ReservedHeaders.OPTIONS) {
+            String value = declared.remove(header);
+            if (value != null) {
+                out.write(SendOption.storedIn(header).fieldOfHeader(value));
+            }
         }
         if (!declared.isEmpty()) {
             out.write(",\"headers\":" + Json.object(declared));
@@ -207,6 +201,15 @@ public final class MessageJson {
             }
         }
         return new String(string, 1, string.length - 2, StandardCharsets.UTF_8);
+    }
+
+    /** Decodes the valid, compact JSON of a field that must be a string. */
+    public static String text(String field, byte[] json) throws IOException {
+        if (json[0] != '"') {
+            throw new IOException(Uri.abbreviate(field) + " is "
+                    + Uri.abbreviate(new String(json, StandardCharsets.UTF_8)) + ", not a string");
+        }
+        return text(json);
     }
 
     private static List<byte[]> parts(byte[] json) {

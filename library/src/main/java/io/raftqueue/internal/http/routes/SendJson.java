@@ -11,17 +11,14 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
-import io.raftqueue.internal.http.json.Timestamps;
+import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.text.ReservedHeaders;
-import io.raftqueue.internal.text.TimeLimits;
-import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -50,7 +47,8 @@ public final class SendJson {
     private static final int MAX_KEY_LENGTH = 2 * 128 + 2;
 
     /** The query parameters of a single send. */
-    static final List<String> PARAMETERS = List.of("group", "delay", "ttl", "priority", "name", "keepExisting", "at");
+    static final List<String> PARAMETERS =
+            SendOption.PARAMETERS.stream().map(SendOption::name).toList();
 
     /** A message with its queue, if the request named one, and its options. */
     public record Outgoing(EncodedMessage message, @Nullable String queue, SendOptions options) {}
@@ -108,29 +106,12 @@ public final class SendJson {
         for (String json : call.headers("Message-Headers")) {
             options = withJsonHeaders(options, json);
         }
-        String group = call.uri().parameter("group");
-        if (group != null) {
-            options = options.group(group);
+        if (!call.uri().query().isEmpty()) {
+            for (SendOption<?> option : SendOption.PARAMETERS) {
+                options = option.readQuery(options, call.uri());
+            }
         }
-        if (call.uri().parameter("delay") != null) {
-            options = options.delay(call.uri().duration("delay", Duration.ZERO, TimeLimits.MAX_DELAY, Duration.ZERO));
-        }
-        if (call.uri().parameter("ttl") != null) {
-            options =
-                    options.timeToLive(call.uri().duration("ttl", Duration.ZERO, TimeLimits.MAX_DELAY, Duration.ZERO));
-        }
-        String name = call.uri().parameter("name");
-        if (name != null) {
-            options = options.name(name);
-        }
-        if (call.uri().parameter("priority") != null) {
-            options = options.priority(call.uri().number("priority", 0, 9, 0));
-        }
-        String at = call.uri().parameter("at");
-        if (at != null) {
-            options = options.at(Timestamps.parse("at", at));
-        }
-        return call.uri().flag("keepExisting") ? options.keepExisting(true) : options;
+        return options;
     }
 
     private static SendOptions withJsonHeaders(SendOptions options, String json) {
@@ -141,7 +122,7 @@ public final class SendJson {
                 if (all.headers().containsKey(header.getKey())) {
                     throw new IOException(Uri.abbreviate(header.getKey()) + " is given twice");
                 }
-                all = all.header(header.getKey(), requiredText(header.getKey(), header.getValue()));
+                all = all.header(header.getKey(), MessageJson.text(header.getKey(), header.getValue()));
             }
         } catch (IOException e) {
             throw Problem.MALFORMED.reject(
@@ -261,32 +242,13 @@ public final class SendJson {
             options = new SendOptions(null, headers, null, null, null);
         }
         for (Map.Entry<String, byte[]> member : members.entrySet()) {
-            String name = member.getKey();
-            options = switch (name) {
-                case "key" -> options.key(requiredText(name, member.getValue()));
-                case "group" -> options.group(requiredText(name, member.getValue()));
-                case "delay" -> options.delay(duration(name, member.getValue()));
-                case "ttl" -> options.timeToLive(duration(name, member.getValue()));
-                case "priority" ->
-                    options.priority(
-                            Integer.parseInt(literal(name, member.getValue(), "[0-9]", "a whole number from 0 to 9")));
-                case "name" -> options.name(requiredText(name, member.getValue()));
-                case "keepExisting" ->
-                    options.keepExisting(literal(name, member.getValue(), "true|false", "true or false")
-                            .equals("true"));
-                case "at" -> options.at(Timestamps.parse(name, requiredText(name, member.getValue())));
-                default -> throw new IOException(Uri.abbreviate(name) + " is not a field of a message");
-            };
+            SendOption<?> option = SendOption.named(member.getKey());
+            if (option == null) {
+                throw new IOException(Uri.abbreviate(member.getKey()) + " is not a field of a message");
+            }
+            options = option.readJson(options, member.getValue());
         }
         return new Outgoing(message, queue, options);
-    }
-
-    private static String literal(String name, byte[] json, String pattern, String syntax) throws IOException {
-        String text = new String(json, StandardCharsets.UTF_8);
-        if (!text.matches(pattern)) {
-            throw new IOException(name + " is " + Uri.abbreviate(text) + ": it must be " + syntax + ", without quotes");
-        }
-        return text;
     }
 
     /**
@@ -314,7 +276,7 @@ public final class SendJson {
         if (declaredType == null || MessageJson.isJson(declaredType)) {
             return message(payload, declaredType == null ? Response.JSON : declaredType);
         }
-        String text = requiredText("payload of " + declaredType, payload);
+        String text = MessageJson.text("payload of " + declaredType, payload);
         try {
             ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
             byte[] encoded = new byte[bytes.remaining()];
@@ -336,36 +298,12 @@ public final class SendJson {
     private static Map<String, String> headers(byte[] json) throws IOException {
         var headers = new LinkedHashMap<String, String>();
         for (Map.Entry<String, byte[]> header : members("headers", json).entrySet()) {
-            headers.put(header.getKey(), requiredText(header.getKey(), header.getValue()));
+            headers.put(header.getKey(), MessageJson.text(header.getKey(), header.getValue()));
         }
         return headers;
     }
 
-    private static Duration duration(String name, byte[] json) throws IOException {
-        boolean zero = json.length == 1 && json[0] == '0';
-        Duration duration = zero ? Duration.ZERO : TimeText.parse(requiredText(name, json));
-        if (duration == null) {
-            throw new IOException(name + " is not a number and a unit (ms, s, m, h, d), such as \"5s\"");
-        }
-        return duration;
-    }
-
-    private static String requiredText(String name, byte[] json) throws IOException {
-        String text = text(name, json);
-        if (text == null) {
-            throw new IOException(name + " is not a string");
-        }
-        return text;
-    }
-
     private static @Nullable String text(String name, byte @Nullable [] json) throws IOException {
-        if (json == null) {
-            return null;
-        }
-        if (json[0] != '"') {
-            throw new IOException(Uri.abbreviate(name) + " is "
-                    + Uri.abbreviate(new String(json, StandardCharsets.UTF_8)) + ", not a string");
-        }
-        return MessageJson.text(json);
+        return json == null ? null : MessageJson.text(name, json);
     }
 }

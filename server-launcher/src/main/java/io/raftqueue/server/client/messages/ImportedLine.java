@@ -8,7 +8,9 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.raftqueue.SendOptions;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.http.routes.SendJson;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TimeText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -18,6 +20,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,9 +60,17 @@ record ImportedLine(
                     .build())
             .build();
 
-    /** The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. */
-    private static final List<String> COPIED_FIELDS =
-            List.of("payload", "payloadBase64", "contentType", "key", "group", "priority", "name", "headers");
+    /**
+     * The fields that are sent unchanged. The remaining delay and TTL change from one export to the next. The order is
+     * part of the keys by which an import recognizes what an earlier run stored, so it must not change.
+     */
+    private static final List<String> COPIED_FIELDS = Stream.of(
+                    Stream.of("payload", "payloadBase64", "contentType", "key"),
+                    ReservedHeaders.OPTIONS.stream()
+                            .map(header -> SendOption.storedIn(header).name()),
+                    Stream.of("headers"))
+            .flatMap(names -> names)
+            .toList();
 
     /**
      * @throws IOException if the line is not valid JSON

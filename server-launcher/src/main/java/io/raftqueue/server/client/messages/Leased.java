@@ -5,6 +5,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
+import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,7 @@ public record Leased(EncodedMessage message, String receipt, int deliveryCount) 
     static Leased of(ReceivedMessage json) {
         Map<String, String> headers = json.headers();
         for (String header : ReservedHeaders.OPTIONS) {
-            String field = header.substring(1);
+            String field = SendOption.storedIn(header).name();
             if (json.fields().has(field)) {
                 headers.put(header, json.text(field));
             }
@@ -52,7 +53,7 @@ public record Leased(EncodedMessage message, String receipt, int deliveryCount) 
         return ReservedHeaders.priority(message.headers().get(ReservedHeaders.PRIORITY));
     }
 
-    /** Returns the headers, except for group, priority and name. */
+    /** Returns the headers, except for those that store send options. */
     public Map<String, String> headers() {
         var headers = new LinkedHashMap<>(message.headers());
         headers.keySet().removeAll(ReservedHeaders.OPTIONS);

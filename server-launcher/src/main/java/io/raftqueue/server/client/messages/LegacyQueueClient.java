@@ -8,6 +8,8 @@ import io.raftqueue.Worker;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.SendOption;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -112,26 +114,16 @@ final class LegacyQueueClient implements QueueClient {
                                 + new String(Objects.requireNonNull(Json.compact(body)), StandardCharsets.UTF_8)
                         : "\"payloadBase64\":\"" + Base64.getEncoder().encodeToString(body) + '"');
         SendOptions options = outgoing.options();
-        append(fields, "contentType", json && type.equals(Response.JSON) ? null : type);
-        append(fields, "key", options.key());
-        append(fields, "group", options.group());
-        append(fields, "delay", millis(options.delay()));
-        append(fields, "ttl", millis(options.timeToLive()));
-        append(fields, "name", options.name());
-        append(fields, "at", options.at() == null ? null : options.at().toString());
-        fields.append(options.priority() == 0 ? "" : ",\"priority\":" + options.priority());
-        fields.append(options.keepExisting() ? ",\"keepExisting\":true" : "");
+        if (!json || !type.equals(Response.JSON)) {
+            Json.quote(fields.append(",\"contentType\":"), type);
+        }
+        SendOption.ALL.forEach(option -> fields.append(option.field(options)));
         var all = new LinkedHashMap<>(options.headers());
+        all.keySet().removeAll(ReservedHeaders.OPTIONS);
         all.putAll(outgoing.message().headers());
         var headers = new StringJoiner(",", ",\"headers\":{", "}").setEmptyValue("");
         all.forEach((name, value) -> headers.add(Json.quote(name) + ":" + Json.quote(value)));
         return fields + headers.toString();
-    }
-
-    private static void append(StringBuilder fields, String name, @Nullable String value) {
-        if (value != null) {
-            Json.quote(fields.append(",\"").append(name).append("\":"), value);
-        }
     }
 
     private static @Nullable String millis(@Nullable Duration time) {

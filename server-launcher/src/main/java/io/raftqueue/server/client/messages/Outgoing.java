@@ -4,6 +4,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.http.json.MessageJson;
+import io.raftqueue.internal.http.json.SendOption;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +18,7 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
     }
 
     /**
-     * Returns a copy of a stored message, with its body, content type, group, priority and headers.
+     * Returns a copy of a stored message, with its body, content type, headers and stored options.
      *
      * @param withName whether it keeps its name. It then yields to a message that takes the name first, as if that had
      *     replaced it
@@ -25,10 +26,18 @@ public record Outgoing(EncodedMessage message, SendOptions options) {
     static Outgoing copyOf(Leased leased, boolean withName) {
         Map<String, String> headers = leased.headers();
         Map<String, String> reserved = ReservedHeaders.extractDescriptive(headers);
-        String name = withName ? leased.name() : null;
-        var options =
-                new SendOptions(null, headers, leased.group(), null, null, leased.priority(), name, name != null, null);
-        return of(leased.message().payload(), leased.message().contentType(), reserved, options);
+        var options = new SendOptions(null, headers, null, null, null);
+        for (String header : ReservedHeaders.OPTIONS) {
+            String value = leased.message().headers().get(header);
+            if (value != null && (withName || !header.equals(ReservedHeaders.NAME))) {
+                options = SendOption.storedIn(header).readHeader(options, value);
+            }
+        }
+        return of(
+                leased.message().payload(),
+                leased.message().contentType(),
+                reserved,
+                options.keepExisting(options.name() != null));
     }
 
     private static Outgoing of(byte[] body, String contentType, Map<String, String> reserved, SendOptions options) {
