@@ -272,6 +272,7 @@ class ArchitectureTest {
                         INTERNAL + "queue..",
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
+                        "com.fasterxml.jackson..",
                         "org.slf4j.."),
                 rule(
                         HTTP + ".server..",

@@ -2,7 +2,7 @@ package io.raftqueue.server;
 
 import io.raftqueue.NodeDirectory;
 import io.raftqueue.http.MessageLines;
-import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -116,8 +116,11 @@ final class ExportCommand implements Callable<Integer> {
     private void writeSettings(Map<String, QueueDefinition> settings, OutputStream out) throws IOException {
         for (Map.Entry<String, QueueDefinition> queue : settings.entrySet()) {
             if (isSelected(queue.getKey())) {
-                var line = new StringBuilder("{\"queue\":" + Json.quote(queue.getKey()) + ",\"queueSettings\":");
-                out.write((SettingsJson.write(line, queue.getValue()) + "}\n").getBytes(StandardCharsets.UTF_8));
+                String line = JsonText.object(json -> {
+                    json.writeStringField("queue", queue.getKey());
+                    SettingsJson.write(json, "queueSettings", queue.getValue());
+                });
+                out.write((line + "\n").getBytes(StandardCharsets.UTF_8));
             }
         }
     }

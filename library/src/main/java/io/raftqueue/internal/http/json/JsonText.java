@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.util.Map;
 
 /**
  * Writes JSON with Jackson, escaped exactly as by {@link Json#quote(String)}. Only messages and the responses to sends
@@ -22,7 +23,45 @@ public final class JsonText {
         void write(JsonGenerator json) throws IOException;
     }
 
+    /** Writes the fields of the object for one element of an array. */
+    public interface Element<T> {
+        void write(JsonGenerator json, T element) throws IOException;
+    }
+
     private JsonText() {}
+
+    /** Writes a field whose value is an array of objects. */
+    public static <T> void writeObjects(JsonGenerator json, String name, Iterable<T> elements, Element<T> fields)
+            throws IOException {
+        json.writeArrayFieldStart(name);
+        for (T element : elements) {
+            json.writeStartObject();
+            fields.write(json, element);
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    /** Writes a field whose value is an array of strings. */
+    public static void writeStrings(JsonGenerator json, String name, Iterable<String> elements) throws IOException {
+        json.writeArrayFieldStart(name);
+        for (String element : elements) {
+            json.writeString(element);
+        }
+        json.writeEndArray();
+    }
+
+    /** Writes each entry as a field. */
+    public static void writeFields(JsonGenerator json, Map<String, String> fields) throws IOException {
+        for (Map.Entry<String, String> field : fields.entrySet()) {
+            json.writeStringField(field.getKey(), field.getValue());
+        }
+    }
+
+    /** Returns an object with one number, such as {@code {"purged":3}}. */
+    public static String count(String name, long number) {
+        return object(json -> json.writeNumberField(name, number));
+    }
 
     /** Returns an object with these fields. Unpaired surrogates, which UTF-8 cannot encode, become U+FFFD. */
     public static String object(Fields fields) {
@@ -34,14 +73,12 @@ public final class JsonText {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return replaceUnpairedSurrogates(text.getBuffer());
+        return replaceUnpairedSurrogates(text.toString());
     }
 
-    private static String replaceUnpairedSurrogates(CharSequence text) {
+    private static String replaceUnpairedSurrogates(String text) {
         var valid = new StringBuilder(text.length());
-        text.toString()
-                .codePoints()
-                .forEach(c -> valid.appendCodePoint(Character.getType(c) == Character.SURROGATE ? 0xfffd : c));
+        text.codePoints().forEach(c -> valid.appendCodePoint(Character.getType(c) == Character.SURROGATE ? 0xfffd : c));
         return valid.toString();
     }
 }

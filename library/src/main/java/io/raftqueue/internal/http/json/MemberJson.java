@@ -1,24 +1,29 @@
 package io.raftqueue.internal.http.json;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MemberStatus;
+import java.io.IOException;
 import java.time.Duration;
 
 /** The JSON of a cluster member. */
 public final class MemberJson {
     private MemberJson() {}
 
-    public static String of(MemberStatus member) {
-        var json = new StringBuilder("{\"id\":").append(Json.quote(member.id()));
-        Json.quote(json.append(",\"raftAddress\":"), member.raftAddress());
-        Json.quote(json.append(",\"httpAddress\":"), member.httpAddress());
-        Json.quote(json.append(",\"role\":"), member.title());
-        json.append(",\"voter\":").append(member.voter());
-        json.append(",\"self\":").append(member.self());
-        json.append(",\"reachable\":").append(member.reachable());
-        // Only the leader knows the lag; elsewhere it is null.
-        json.append(",\"lag\":").append(member.lag() < 0 ? "null" : Long.toString(member.lag()));
+    /** Writes the fields of a member. */
+    public static void write(JsonGenerator json, MemberStatus member) throws IOException {
+        json.writeStringField("id", member.id());
+        json.writeStringField("raftAddress", member.raftAddress());
+        json.writeStringField("httpAddress", member.httpAddress());
+        json.writeStringField("role", member.title());
+        json.writeBooleanField("voter", member.voter());
+        json.writeBooleanField("self", member.self());
+        json.writeBooleanField("reachable", member.reachable());
+        if (member.lag() < 0) { // only the leader knows it
+            json.writeNullField("lag");
+        } else {
+            json.writeNumberField("lag", member.lag());
+        }
         Duration contact = member.lastContact();
-        json.append(",\"lastContact\":").append(contact == null ? "null" : "\"" + contact.toMillis() + "ms\"");
-        return json.append('}').toString();
+        json.writeStringField("lastContact", contact == null ? null : contact.toMillis() + "ms");
     }
 }

@@ -11,9 +11,12 @@ public enum ProblemJson implements ErrorFormat {
     @Override
     public Response format(Problem.Details error, Response bare) {
         Problem problem = error.problem();
-        return bare.withBody(
-                "application/problem+json",
-                "{\"type\":" + Json.quote(problem.type()) + ",\"title\":" + Json.quote(problem.title()) + ",\"status\":"
-                        + bare.status() + ",\"detail\":" + Json.quote(error.detail()) + "}\n");
+        String body = JsonText.object(json -> {
+            json.writeStringField("type", problem.type());
+            json.writeStringField("title", problem.title());
+            json.writeNumberField("status", bare.status());
+            json.writeStringField("detail", error.detail());
+        });
+        return bare.withBody("application/problem+json", body + "\n");
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.json;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.raftqueue.internal.http.Uri;
@@ -40,20 +41,21 @@ public final class SettingsJson {
     }
 
     /** Writes what was added after 0.2.0 only if it is set, because some generated clients fail on unknown fields. */
-    public static StringBuilder write(StringBuilder json, QueueDefinition queue) {
-        char before = '{';
+    public static void write(JsonGenerator json, String field, QueueDefinition queue) throws IOException {
+        json.writeObjectFieldStart(field);
         for (QueueSetting setting : queue.shown()) {
-            json.append(before).append('"').append(setting.name()).append("\":");
-            json.append(value(setting, queue.text(setting)));
-            before = ',';
+            json.writeFieldName(setting.name());
+            json.writeRawValue(value(setting, queue.text(setting)));
         }
         if (queue.fifo()) {
-            json.append(",\"fifo\":true");
+            json.writeBooleanField("fifo", true);
         }
         if (!queue.labels().isEmpty()) {
-            json.append(",\"labels\":").append(Json.object(queue.labels()));
+            json.writeObjectFieldStart("labels");
+            JsonText.writeFields(json, queue.labels());
+            json.writeEndObject();
         }
-        return json.append('}');
+        json.writeEndObject();
     }
 
     /** Returns a valid value of one setting as JSON. */

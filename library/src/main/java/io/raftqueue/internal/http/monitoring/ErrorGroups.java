@@ -1,12 +1,14 @@
 package io.raftqueue.internal.http.monitoring;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageStatus;
-import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Counts messages by the {@link ErrorPattern} of their errors, in bounded memory. Not thread-safe. */
@@ -41,10 +43,16 @@ public final class ErrorGroups {
             }
         }
 
-        String json() {
-            return "{\"id\":\"" + pattern.id() + "\",\"pattern\":" + Json.quote(pattern.text()) + ",\"count\":" + count
-                    + ",\"example\":" + Json.quote(example) + ",\"exampleId\":\"" + exampleId + "\""
-                    + (first == null ? "" : ",\"firstDiedAt\":\"" + first + "\",\"lastDiedAt\":\"" + last + "\"") + "}";
+        void write(JsonGenerator json) throws IOException {
+            json.writeStringField("id", pattern.id());
+            json.writeStringField("pattern", pattern.text());
+            json.writeNumberField("count", count);
+            json.writeStringField("example", example);
+            json.writeStringField("exampleId", Long.toString(exampleId));
+            if (first != null) {
+                json.writeStringField("firstDiedAt", first.toString());
+                json.writeStringField("lastDiedAt", String.valueOf(last));
+            }
         }
     }
 
@@ -61,11 +69,11 @@ public final class ErrorGroups {
         return groups.size() < MAX_GROUPS;
     }
 
-    /** Returns a JSON array of the groups, the largest first. */
-    public String json() {
-        return groups.values().stream()
+    /** Writes the field {@code errors}: the groups, the largest first. */
+    public void write(JsonGenerator json) throws IOException {
+        List<Group> sorted = groups.values().stream()
                 .sorted(Comparator.<Group>comparingLong(group -> group.count).reversed())
-                .map(Group::json)
-                .collect(Collectors.joining(",", "[", "]"));
+                .toList();
+        JsonText.writeObjects(json, "errors", sorted, (out, group) -> group.write(out));
     }
 }

@@ -11,7 +11,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
-import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import io.raftqueue.internal.http.server.Call;
@@ -19,8 +19,6 @@ import io.raftqueue.internal.http.server.InFlightRequests;
 import io.raftqueue.internal.http.server.Route;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** The routes for operators and their tools: members, liveness, readiness, metrics and snapshots. */
 record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl) {
@@ -49,25 +47,24 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
 
     private CompletableFuture<Response> members(Call call) {
         NodeStatus status = node.status();
-        var json = new StringBuilder("{\"cluster\":").append(nullable(status.clusterId()));
-        json.append(",\"leader\":").append(nullable(status.leaderId()));
-        json.append(",\"term\":").append(status.term()).append(",\"members\":[");
-        json.append(status.members().stream().map(MemberJson::of).collect(Collectors.joining(",")));
-        return completed(Response.json(200, json.append("]}")).with("Cache-Control", "no-store"));
+        String body = JsonText.object(json -> {
+            json.writeStringField("cluster", status.clusterId());
+            json.writeStringField("leader", status.leaderId());
+            json.writeNumberField("term", status.term());
+            JsonText.writeObjects(json, "members", status.members(), MemberJson::write);
+        });
+        return completed(Response.json(200, body).with("Cache-Control", "no-store"));
     }
 
     private CompletableFuture<Response> member(Call call) {
         String id = call.uri().path().get(1);
         for (MemberStatus member : node.status().members()) {
             if (member.id().equals(id)) {
-                return completed(Response.json(200, MemberJson.of(member)).with("Cache-Control", "no-store"));
+                String body = JsonText.object(json -> MemberJson.write(json, member));
+                return completed(Response.json(200, body).with("Cache-Control", "no-store"));
             }
         }
         throw Problem.NOT_FOUND.reject("there is no member " + Uri.abbreviate(id));
-    }
-
-    private static String nullable(@Nullable String text) {
-        return text == null ? "null" : Json.quote(text);
     }
 
     private CompletableFuture<Response> remove(Call call) {

@@ -20,6 +20,7 @@ import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Comment;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
@@ -121,17 +122,12 @@ public final class CommentRoutes {
     }
 
     private CompletableFuture<Response> stats(Call call) {
-        var json = new StringBuilder("{");
         var stats = new TreeMap<>(node.status().stats());
         if (accessControl.digest() != null) {
             stats.put("access_digest", accessControl.digest());
         }
-        stats.forEach((key, value) -> {
-            Json.quote(json.append(json.length() > 1 ? "," : ""), key).append(':');
-            Json.quote(json, value);
-        });
-        return CompletableFuture.completedFuture(
-                Response.json(200, json.append('}')).with("Cache-Control", "no-store"));
+        String body = JsonText.object(json -> JsonText.writeFields(json, stats));
+        return CompletableFuture.completedFuture(Response.json(200, body).with("Cache-Control", "no-store"));
     }
 
     private CompletableFuture<Response> join(Call call) {

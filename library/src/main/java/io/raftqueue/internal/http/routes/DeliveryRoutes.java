@@ -20,6 +20,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.server.Call;
@@ -230,7 +231,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
             if (requeued == 0 && !NumberedRequest.isNumbered(call) && node.queueStats(queue.name()) == null) {
                 throw QueueRoutes.noSuchQueue(queue.name());
             }
-            return Response.json(200, "{\"requeued\":" + requeued + "}");
+            return Response.json(200, JsonText.count("requeued", requeued));
         });
     }
 

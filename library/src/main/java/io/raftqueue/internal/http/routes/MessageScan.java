@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.routes;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
@@ -10,6 +11,7 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.server.Call;
 import io.raftqueue.internal.spi.BulkOperations;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -134,9 +136,12 @@ final class MessageScan {
         }
     }
 
-    /** Returns the JSON fields that report the progress, each preceded by a comma. */
-    String progressJson() {
-        return ",\"scanned\":" + scanned + ",\"total\":" + total
-                + (from < end ? ",\"cursor\":\"" + from + "-" + end + "\"" : "");
+    /** Writes the fields that report the progress. */
+    void writeProgress(JsonGenerator json) throws IOException {
+        json.writeNumberField("scanned", scanned);
+        json.writeNumberField("total", total);
+        if (from < end) {
+            json.writeStringField("cursor", from + "-" + end);
+        }
     }
 }

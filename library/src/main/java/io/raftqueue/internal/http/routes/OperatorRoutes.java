@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.routes;
 import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.ConsumerStatus;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -13,13 +14,13 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
-import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /** The routes with which an operator repairs single messages and sees who holds them. */
 record OperatorRoutes(RaftNode node, QueueRoutes queues) {
@@ -51,7 +52,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
             if (!queue.deadLetters().requeue(id, edited)) {
                 throw Problem.NOT_FOUND.reject("there is no dead letter " + id + " in queue " + queue.name());
             }
-            return readAs.addTo(Response.json(200, "{\"requeued\":1}"));
+            return readAs.addTo(Response.json(200, JsonText.count("requeued", 1)));
         });
     }
 
@@ -82,14 +83,20 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
             if (consumers.isEmpty() && node.queueStats(queue.name()) == null) {
                 throw QueueRoutes.noSuchQueue(queue.name());
             }
-            String json = consumers.stream().map(OperatorRoutes::json).collect(Collectors.joining(","));
-            return Response.json(200, "{\"consumers\":[" + json + "]}").with("Cache-Control", "no-store");
+            String body =
+                    JsonText.object(json -> JsonText.writeObjects(json, "consumers", consumers, OperatorRoutes::write));
+            return Response.json(200, body).with("Cache-Control", "no-store");
         });
     }
 
-    private static String json(ConsumerStatus consumer) {
-        return "{" + (consumer.name() == null ? "" : "\"name\":" + Json.quote(consumer.name()) + ",")
-                + (consumer.member() == null ? "" : "\"member\":" + Json.quote(consumer.member()) + ",")
-                + "\"leased\":" + consumer.leased() + ",\"firstId\":\"" + consumer.firstId() + "\"}";
+    private static void write(JsonGenerator json, ConsumerStatus consumer) throws IOException {
+        if (consumer.name() != null) {
+            json.writeStringField("name", consumer.name());
+        }
+        if (consumer.member() != null) {
+            json.writeStringField("member", consumer.member());
+        }
+        json.writeNumberField("leased", consumer.leased());
+        json.writeStringField("firstId", Long.toString(consumer.firstId()));
     }
 }

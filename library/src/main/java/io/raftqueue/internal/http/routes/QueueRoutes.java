@@ -4,6 +4,7 @@ import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.QueueStats;
@@ -18,6 +19,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.json.SettingsJson;
@@ -43,7 +45,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * The routes for queues and their messages.
@@ -218,7 +219,7 @@ record QueueRoutes(RaftNode node, Executor blocking) {
             if (purged == 0 && !NumberedRequest.isNumbered(call) && node.queueStats(queue.name()) == null) {
                 throw noSuchQueue(queue.name());
             }
-            return Response.json(200, "{\"purged\":" + purged + "}");
+            return Response.json(200, JsonText.count("purged", purged));
         });
     }
 
@@ -240,12 +241,11 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Response> list(Call call) {
-        String queues = node.queues().stream()
+        List<QueueStats> queues = node.queues().stream()
                 .filter(queue -> call.principal().may(ClientRole.BROWSE, queue.name()))
-                .map(this::json)
-                .collect(Collectors.joining(","));
-        return CompletableFuture.completedFuture(
-                Response.json(200, "{\"queues\":[" + queues + "]}").with("Cache-Control", "no-store"));
+                .toList();
+        String body = JsonText.object(json -> JsonText.writeObjects(json, "queues", queues, this::write));
+        return CompletableFuture.completedFuture(Response.json(200, body).with("Cache-Control", "no-store"));
     }
 
     private CompletableFuture<Response> show(Call call) {
@@ -253,31 +253,29 @@ record QueueRoutes(RaftNode node, Executor blocking) {
         if (queue == null) {
             throw noSuchQueue(name(call));
         }
-        return CompletableFuture.completedFuture(Response.json(200, json(queue)).with("Cache-Control", "no-store"));
+        String body = JsonText.object(json -> write(json, queue));
+        return CompletableFuture.completedFuture(Response.json(200, body).with("Cache-Control", "no-store"));
     }
 
     /** Do not add fields: some generated clients of earlier releases fail on unknown ones. */
-    private String json(QueueStats queue) {
-        var json = new StringBuilder("{\"name\":").append(Json.quote(queue.name()));
-        json.append(",\"depth\":").append(queue.depth());
-        json.append(",\"leased\":").append(queue.leased());
-        json.append(",\"delayed\":").append(queue.delayed());
-        json.append(",\"dead\":").append(queue.dead());
-        json.append(",\"bytes\":").append(queue.bytes());
-        json.append(",\"inFlight\":").append(queue.inFlight());
-        json.append(",\"oldestAge\":\"").append(queue.oldestAgeMillis()).append("ms\"");
-        json.append(",\"sent\":").append(queue.sent());
-        json.append(",\"taken\":").append(queue.taken());
-        json.append(",\"acked\":").append(queue.acked());
-        json.append(",\"redelivered\":").append(queue.redelivered());
-        json.append(",\"setAside\":").append(queue.setAside());
-        json.append(",\"expired\":").append(queue.expired());
-        json.append(",\"purged\":").append(queue.purged());
-        json.append(",\"refused\":").append(queue.refused());
-        return SettingsJson.write(
-                        json.append(",\"settings\":"), NodeSettings.of(node).definition(queue))
-                .append('}')
-                .toString();
+    private void write(JsonGenerator json, QueueStats queue) throws IOException {
+        json.writeStringField("name", queue.name());
+        json.writeNumberField("depth", queue.depth());
+        json.writeNumberField("leased", queue.leased());
+        json.writeNumberField("delayed", queue.delayed());
+        json.writeNumberField("dead", queue.dead());
+        json.writeNumberField("bytes", queue.bytes());
+        json.writeNumberField("inFlight", queue.inFlight());
+        json.writeStringField("oldestAge", queue.oldestAgeMillis() + "ms");
+        json.writeNumberField("sent", queue.sent());
+        json.writeNumberField("taken", queue.taken());
+        json.writeNumberField("acked", queue.acked());
+        json.writeNumberField("redelivered", queue.redelivered());
+        json.writeNumberField("setAside", queue.setAside());
+        json.writeNumberField("expired", queue.expired());
+        json.writeNumberField("purged", queue.purged());
+        json.writeNumberField("refused", queue.refused());
+        SettingsJson.write(json, "settings", NodeSettings.of(node).definition(queue));
     }
 
     private CompletableFuture<Response> configure(Call call) {

@@ -13,6 +13,7 @@ import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.PayloadMode;
 import io.raftqueue.internal.http.monitoring.ErrorGroups;
@@ -116,7 +117,8 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
         var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
         MessageScan scan = scan(call, states(call, ALL), timeout);
         return scan.run(call, throttle, message -> !filter.matches(message) || matches.add(message))
-                .thenApply(unused -> finish(matches.out, "]" + scan.progressJson() + "}\n"));
+                .thenApply(unused -> finish(
+                        matches.out, "]," + JsonText.object(scan::writeProgress).substring(1) + "\n"));
     }
 
     /** Writes matches as they are found, so that only the response holds their payloads. */
@@ -150,8 +152,8 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
         var groups = new ErrorGroups();
         MessageScan scan = scan(call, states(call, DEAD), timeout);
         return scan.run(call, throttle, groups::add)
-                .thenApply(unused -> Response.json(200, "{\"errors\":" + groups.json() + scan.progressJson() + "}")
-                        .with("Cache-Control", "no-store"));
+                .thenApply(unused ->
+                        Response.json(200, withProgress(scan, groups::write)).with("Cache-Control", "no-store"));
     }
 
     /** Safe to repeat: a message that is no longer a dead letter is skipped. */
@@ -176,7 +178,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 if (changed == 0 && node.queueStats(queue.name()) == null) {
                     throw QueueRoutes.noSuchQueue(queue.name());
                 }
-                return Response.json(200, "{\"" + verb + "\":" + changed + "}");
+                return Response.json(200, JsonText.count(verb, changed));
             });
         }
         var ids = new ArrayList<Long>();
@@ -192,7 +194,15 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                         timeout.dividedBy(2),
                         timed -> Response.json(
                                 200,
-                                "{\"" + verb + "\":" + action.applyAsLong(timed, ids) + scan.progressJson() + "}")));
+                                withProgress(
+                                        scan, json -> json.writeNumberField(verb, action.applyAsLong(timed, ids))))));
+    }
+
+    private static String withProgress(MessageScan scan, JsonText.Fields result) {
+        return JsonText.object(json -> {
+            result.write(json);
+            scan.writeProgress(json);
+        });
     }
 
     /** Accepts a list, because a failed message moves from delayed to ready when its backoff ends. */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.Name;
@@ -66,6 +67,9 @@ record RedrivePolicy(String targetArn, long maxReceiveCount) {
     }
 
     String toJson() {
-        return "{\"" + TARGET + "\":" + Json.quote(targetArn) + ",\"" + COUNT + "\":" + maxReceiveCount + "}";
+        return JsonText.object(json -> {
+            json.writeStringField(TARGET, targetArn);
+            json.writeNumberField(COUNT, maxReceiveCount);
+        });
     }
 }

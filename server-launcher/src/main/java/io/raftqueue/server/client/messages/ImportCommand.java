@@ -3,6 +3,7 @@ package io.raftqueue.server.client.messages;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.raftqueue.SendResult;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
@@ -152,8 +153,12 @@ public final class ImportCommand implements Callable<Integer> {
         progress.clear();
         Output out = server.output();
         if (out.isJson()) {
-            out.printResult("{\"stored\":" + stored + ",\"known\":" + known + ",\"dead\":" + dead + ",\"refused\":"
-                    + rejected + "}");
+            out.printResult(JsonText.object(json -> {
+                json.writeNumberField("stored", stored.get());
+                json.writeNumberField("known", known);
+                json.writeNumberField("dead", dead);
+                json.writeNumberField("refused", rejected);
+            }));
         } else {
             out.printResult(stored + " messages stored" + (known == 0 ? "" : ", " + known + " were there already")
                     + (dead == 0 ? "" : ", " + dead + " dead letters among them are in QUEUE" + DEAD_SUFFIX)

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.SendOptions;
 import io.raftqueue.SendResult;
 import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.json.Timestamps;
@@ -339,7 +340,7 @@ public final class SendCommand implements Callable<Integer> {
         }
         warnings.finish(lines.hasMixedLineEnds());
         Output out = server.output();
-        out.printResult(out.isJson() ? "{\"sent\":" + sent + "}" : sent + " messages sent");
+        out.printResult(out.isJson() ? JsonText.count("sent", sent) : sent + " messages sent");
         if (duplicates > 0) {
             warn(duplicates + " of them were not stored, because they were already sent with their keys");
         }
