@@ -24,7 +24,7 @@ public final class BatchReader implements AutoCloseable {
     private final String queue;
     private final AtomicInteger signalExitCode = new AtomicInteger();
     private volatile List<Leased> current = List.of();
-    private Runnable stopExtending = () -> {};
+    private @Nullable LeaseKeeper keeper;
 
     /** The thread that is waiting for a message. */
     @GuardedBy("this")
@@ -60,7 +60,7 @@ public final class BatchReader implements AutoCloseable {
         }
         current = batch;
         if (!batch.isEmpty()) {
-            stopExtending = client.keepLeased(queue, batch, LEASE);
+            keeper = LeaseKeeper.start(client, queue, batch, LEASE);
         }
         return batch;
     }
@@ -109,7 +109,9 @@ public final class BatchReader implements AutoCloseable {
     /** Stops extending the leases of the current batch. */
     @Override
     public void close() {
-        stopExtending.run();
+        if (keeper != null) {
+            keeper.close();
+        }
         current = List.of();
     }
 }

@@ -78,7 +78,9 @@ final class BatchSender implements AutoCloseable {
 
     /**
      * Whether the queue knows any of these idempotency keys. Probes with a batch that is never stored, because its last
-     * message would expire before delivery.
+     * message would expire before delivery. No released server can look up a key, and an import must resume on all of
+     * them; a lookup in newer servers would be a second mechanism beside this one. The probe also needs only the role
+     * {@code send}, and sees a key expire exactly when the next send would.
      */
     boolean knowsAny(String queue, String... keys) throws InterruptedException {
         var probe = new ArrayList<Outgoing>();

@@ -296,12 +296,9 @@ final class LegacyQueueClient implements QueueClient {
                 return;
             }
             busy.add(Thread.currentThread());
-            Runnable stopExtending = keepLeased(queue, next, lease);
-            try {
+            try (var keeper = LeaseKeeper.start(LegacyQueueClient.this, queue, next, lease)) {
                 String action = action(job.run(next.get(0)));
                 boolean unused = settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), action, "");
-            } finally {
-                stopExtending.run();
             }
         }
 

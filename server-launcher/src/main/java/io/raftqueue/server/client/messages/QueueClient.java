@@ -48,7 +48,7 @@ public interface QueueClient extends AutoCloseable {
      */
     List<SendResult> send(String queue, List<Outgoing> batch) throws InterruptedException;
 
-    /** Sends a batch whose last message expires before its delay, and returns whether it has a reused key. */
+    /** Sends the probe of {@link BatchSender#knowsAny}, and returns whether it was refused for a reused key. */
     boolean probeKeys(String queue, List<Outgoing> batch) throws InterruptedException;
 
     /**
@@ -102,27 +102,6 @@ public interface QueueClient extends AutoCloseable {
     /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {
         return false;
-    }
-
-    /** Extends leases that no worker manages, until the returned action is run. */
-    default Runnable keepLeased(String queue, List<Leased> batch, Duration lease) {
-        var extender = new Thread(
-                () -> {
-                    while (true) {
-                        try {
-                            Thread.sleep(lease.toMillis() / 3);
-                            settle(queue, batch, Settlement.extend(lease));
-                        } catch (InterruptedException stopped) {
-                            return;
-                        } catch (CommandFailure e) {
-                            // There is another attempt before the leases expire, and settling reports an outage.
-                        }
-                    }
-                },
-                "leases");
-        extender.setDaemon(true);
-        extender.start();
-        return extender::interrupt;
     }
 
     @Override
