@@ -127,7 +127,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   function confirmPurge({ready, delayed}) {
     dialog({
       title: `Purge ${pluralize(ready + delayed, 'message')} of ${name}?`,
-      content: [h('p', {}, 'All ready and delayed messages are permanently deleted. Leased messages and dead letters are kept.')],
+      content: [h('p', {}, 'All ready and delayed messages are permanently deleted. Leased messages are deleted instead of being redelivered. Dead letters are kept.')],
       action: `Purge ${pluralize(ready + delayed, 'message')}`,
       danger: true,
       onSubmit: () => purge(''),

@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
         name = "receive",
         sortOptions = false,
         customSynopsis = "queue receive QUEUE [--max=N] [--wait=TIME] [OPTIONS]",
-        description = "Receive and print messages. Each is removed only after it is written, so a closed pipe "
-                + "loses none. To process messages, use \"queue work\".",
+        description = "Receive and print messages. Each is removed as soon as it is written, so output that the "
+                + "reader of a pipe leaves unread is lost. To process messages, use \"queue work\".",
         footer = {"", "Exit codes: 0 if a message was received; 3 if none was; 1 on failure; 2 on a usage error."})
 public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
     private static final int BATCH_SIZE = 100;

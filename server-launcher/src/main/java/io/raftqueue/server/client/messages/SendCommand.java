@@ -76,7 +76,7 @@ public final class SendCommand implements Callable<Integer> {
     @Option(
             names = "--at",
             paramLabel = "TIMESTAMP",
-            description = "Delay delivery until this time, such as 2030-01-31T09:00:00+01:00. A past time means now.")
+            description = "Delay delivery until this time, such as 2027-01-31T09:00:00+01:00. A past time means now.")
     private @Nullable String at;
 
     @Option(
