@@ -90,6 +90,7 @@ final class ClusterMain {
                         .line();
             case "joining" -> whileJoining(Integer.parseInt(command[1]), Integer.parseInt(command[2]));
             case "first" -> firstSendAndTake(Integer.parseInt(command[1]));
+            case "capacity" -> Long.toString(TrackedKind.valueOf(command[1]).fill(queue("default")));
             case "size" -> Long.toString(queue("default").size());
             case "snapshot" -> {
                 nodes.forEach(node -> node.snapshot().join());

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs {@link ClusterMain} in a separate 512 MB JVM and sends it commands. Its other output is printed.
+ * Runs {@link ClusterMain} in a separate JVM, by default with 512 MB, and sends it commands. Its other output is printed.
  * {@code -Dbenchmark.jvm="..."} passes JVM options, with {@code %s} replaced by the directory name.
  */
 final class ClusterProcess implements AutoCloseable {
@@ -25,10 +25,14 @@ final class ClusterProcess implements AutoCloseable {
      * @param startupArgs the arguments for {@link ClusterMain}
      */
     ClusterProcess(Path directory, String... startupArgs) throws IOException {
+        this(directory, 512, startupArgs);
+    }
+
+    ClusterProcess(Path directory, int heapMegabytes, String... startupArgs) throws IOException {
         name = directory.getFileName().toString();
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.add("-Xmx512m");
+        command.add("-Xmx" + heapMegabytes + "m");
         for (String option : OPTIONS.split(" ")) {
             if (!option.isBlank()) {
                 command.add(option.replace("%s", name));

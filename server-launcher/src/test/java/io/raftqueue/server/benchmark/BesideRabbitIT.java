@@ -5,6 +5,7 @@ import io.raftqueue.server.benchmark.BrokerClient.Handlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +39,9 @@ final class BesideRabbitIT {
                     "handled/s, 64 at a time",
                     system -> system.handledPerSecond(0, new Handlers(64, 64, false), Duration.ZERO, 40_000)),
             new Case(
+                    "handled/s, 1 handler",
+                    system -> system.handledPerSecond(0, new Handlers(1, PREFETCH, false), Duration.ZERO, 15_000)),
+            new Case(
                     "handled/s, 8 handlers, 2 ms away",
                     system -> system.handledPerSecond(2, EIGHT, Duration.ZERO, 50_000)),
             new Case(
@@ -69,7 +73,7 @@ final class BesideRabbitIT {
                 .toList();
         try (var rabbit = bin == null ? null : new RabbitCluster(directory.resolve("rabbit"), Path.of(bin));
                 var theirs = rabbit == null ? null : new Workloads(rabbit.leaderPort(), RabbitClient::new);
-                var cluster = new ShippedCluster(directory.resolve("ours"));
+                var cluster = new ShippedCluster(directory.resolve("ours"), Map.of("JAVA_TOOL_OPTIONS", "-Xmx256m"));
                 var ours = new Workloads(cluster.leader().port(), RaftQueueBrokerClient::new)) {
             // The JVM needs many more messages to warm up, and would otherwise compile during RabbitMQ's turns.
             InterleavedComparison.warmUp(turns -> {
