@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,11 +16,16 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.yaml.snakeyaml.Yaml;
 
 /** Checks that the files in {@code dist} are consistent and document their prerequisites. */
 class DistTest {
     static String file(String name) throws IOException {
         return Files.readString(Path.of("dist", name));
+    }
+
+    static JsonNode compose() throws IOException {
+        return new ObjectMapper().valueToTree(new Yaml().load(file("compose.yaml")));
     }
 
     /** Returns the project's version. */
@@ -160,6 +166,25 @@ class DistTest {
                     .flatExtracting(object -> object.findValuesAsText("image"))
                     .containsExactly(image);
         }
+        assertThat(compose().path("services"))
+                .extracting(service -> service.path("image").asText())
+                .containsOnly(image);
+    }
+
+    /** ComposeIT runs the services, but cannot see how Docker mounts their volumes and publishes their ports. */
+    @Test
+    void composeDeclaresItsVolumesAndPublishesOnlyOnLoopback() throws Exception {
+        JsonNode compose = compose();
+        List<String> published = new ArrayList<>();
+        for (JsonNode service : compose.path("services")) {
+            assertThat(service.path("volumes"))
+                    .extracting(JsonNode::asText)
+                    .anyMatch(mount -> mount.startsWith("config:/config"))
+                    .allMatch(mount -> compose.path("volumes").has(mount.substring(0, mount.indexOf(':'))));
+            service.path("ports").forEach(port -> published.add(port.asText()));
+        }
+        assertThat(file("Dockerfile")).containsPattern("(?m)^WORKDIR /config$");
+        assertThat(published).hasSize(3).doesNotHaveDuplicates().allMatch(port -> port.startsWith("127.0.0.1:"));
     }
 
     @Test
