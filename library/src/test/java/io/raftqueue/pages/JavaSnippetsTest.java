@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.raftqueue.pages.SnippetProgram.Fixture;
+import io.raftqueue.simulation.TestAuthority;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -132,6 +133,7 @@ class JavaSnippetsTest {
                 example.text().contains("getenv") ? List.of("node01", "node02", "node03") : List.of("node01");
         var fixture = new Fixture(
                 directory.resolve("data-" + name(example)),
+                new TestAuthority("shop"),
                 example.text().contains("subscribe("),
                 new CyclicBarrier(nodes.size()),
                 new CountDownLatch(1));

@@ -126,7 +126,8 @@ public record Page(Path file, List<String> lines) {
         }
         List<List<String>> rows = new ArrayList<>();
         for (int i = from + 1; i < lines.size() && !lines.get(i).startsWith("#"); i++) {
-            if (lines.get(i).startsWith("| ") && !lines.get(i + 1).startsWith("|---")) {
+            boolean isHeader = i + 1 < lines.size() && lines.get(i + 1).startsWith("|---");
+            if (lines.get(i).startsWith("| ") && !isHeader) {
                 String row = lines.get(i);
                 rows.add(Stream.of(row.substring(1, row.length() - 1).split("\\|", -1))
                         .map(String::strip)

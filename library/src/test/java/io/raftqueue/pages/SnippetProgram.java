@@ -31,9 +31,11 @@ public abstract class SnippetProgram {
     /**
      * State shared by the nodes of one example.
      *
+     * @param authority signs the certificates of all nodes
      * @param worker whether the example starts a worker
      */
-    public record Fixture(Path directory, boolean worker, CyclicBarrier allNodes, CountDownLatch shipped) {}
+    public record Fixture(
+            Path directory, TestAuthority authority, boolean worker, CyclicBarrier allNodes, CountDownLatch shipped) {}
 
     protected final Order order = new Order("A-17", 100);
     protected final Invoice invoice = new Invoice("A-17");
@@ -89,7 +91,7 @@ public abstract class SnippetProgram {
     private Path certificate(Path file) {
         try {
             Files.createDirectories(file.getParent());
-            return new TestAuthority("shop").member(self).writeTo(file);
+            return fixture.authority().member(self).writeTo(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

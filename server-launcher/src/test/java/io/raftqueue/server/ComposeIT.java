@@ -123,7 +123,10 @@ class ComposeIT {
             }
         }
         if (value.startsWith("/")) { // not on a volume, so it does not outlive the container
-            return processes.directory().resolve("container-" + processes.freePort()).toString();
+            return processes
+                    .directory()
+                    .resolve("container-" + processes.freePort())
+                    .toString();
         }
         return ADDRESS.matcher(value).replaceAll(address -> {
             String host = address.group(1).isEmpty() ? service : address.group(1);

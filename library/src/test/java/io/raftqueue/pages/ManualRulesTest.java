@@ -1,0 +1,94 @@
+package io.raftqueue.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Rules that keep the manual from contradicting itself or the product. */
+@Tag("deterministic")
+class ManualRulesTest {
+    private static final List<String> ABOUT_RELEASES =
+            List.of("server-launcher/docs/upgrades.md", ".github/CHANGELOG.md", ".github/CONTRIBUTING.md");
+
+    /** Examples may name no time that was too far ahead on this day. It is fixed, because they only get closer. */
+    private static final Instant PUBLISHED = Instant.parse("2026-12-28T00:00:00Z");
+
+    private static List<String> find(String regex, String text) {
+        return Pattern.compile(regex)
+                .matcher(text)
+                .results()
+                .map(MatchResult::group)
+                .toList();
+    }
+
+    private static String text(Page page) {
+        return String.join("\n", page.lines());
+    }
+
+    @Test
+    void onlyTheUpgradePageNamesEarlierReleases() throws IOException {
+        String current = find("(?<=<version>)[^<]+", Files.readString(Page.ROOT.resolve("pom.xml")))
+                .get(0);
+        List<String> caveats = new ArrayList<>();
+        for (Page page : Page.all()) {
+            if (!ABOUT_RELEASES.contains(page.toString())) {
+                find("(?<![\\d.])0\\.\\d+\\.\\d+(?!\\.?\\d)|(?:earlier|older) releases(?! \\|)", text(page)).stream()
+                        .filter(release -> !release.equals(current))
+                        .forEach(release -> caveats.add(page + ": " + release));
+            }
+        }
+        assertThat(caveats).isEmpty();
+    }
+
+    @Test
+    void theReadmeRepeatsItsFiguresFromTheBenchmarks() throws IOException {
+        String figure = "\\d+(?:[.,]\\d+)+";
+        String section = find("(?s)## Guarantees and performance.*?\n## ", text(Page.of("README.md")))
+                .get(0);
+        assertThat(find(figure, section))
+                .isNotEmpty()
+                .isSubsetOf(find(figure, text(Page.of("library/docs/benchmarks.md"))));
+    }
+
+    @Test
+    void everyBenchmarkResultNamesItsTest() throws IOException {
+        List<List<String>> rows = Page.of("library/docs/benchmarks.md")
+                .tables("## Throughput and latency", "## Backlog and footprint", "## Failover", "## Fault injection");
+        assertThat(rows).isNotEmpty().allSatisfy(row -> assertThat(row.get(2)).matches("`\\w+(,\\w+)*`(, `\\w+`)*"));
+    }
+
+    @Test
+    void exampleTimesAreAccepted() throws IOException {
+        List<String> times = new ArrayList<>();
+        for (Page page : Page.all()) {
+            times.addAll(find("(?<=\\bat=)\\d{4}-[\\dT:+Z-]+", text(page)));
+        }
+        assertThat(times)
+                .isNotEmpty()
+                .allSatisfy(time -> assertThat(OffsetDateTime.parse(time).toInstant())
+                        .isBefore(PUBLISHED.plus(366, ChronoUnit.DAYS)));
+    }
+
+    /** An embedded node opens its Raft port on any address, so an example must not leave that port unprotected. */
+    @Test
+    void examplesUseTlsBeyondLoopback() throws IOException {
+        List<Page.Block> exposed = new ArrayList<>();
+        for (Page page : Page.all()) {
+            page.blocks("java").stream()
+                    .filter(block -> !find("(?:members\\(\"\\w+=|raftAddress\\(\")(?!localhost:)", block.text())
+                            .isEmpty())
+                    .forEach(exposed::add);
+        }
+        assertThat(exposed).isNotEmpty().allMatch(block -> block.text().contains(".tls("));
+    }
+}
