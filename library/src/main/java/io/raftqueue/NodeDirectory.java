@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import io.raftqueue.internal.node.StoppedNode;
+import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public interface NodeDirectory {
     /** Returns a handle on the directory at this path, without reading it. */
     static NodeDirectory at(Path directory) {
-        return new StoppedNode(directory);
+        return new StoppedNode(directory, Clock.SYSTEM);
     }
 
     /**

@@ -2,7 +2,11 @@ package io.raftqueue;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.text.TimeLimits;
+import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.jmx.NodeBeans;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -32,6 +36,7 @@ public final class RaftNodeBuilder {
     private @Nullable String bindAddress;
     private @Nullable String httpAddress;
     private @Nullable Duration timeout;
+    private @Nullable Duration electionTimeout;
     private @Nullable Integer maxMessageBytes;
     private @Nullable Integer maxBatchBytes;
     private @Nullable Long diskWatermarkBytes;
@@ -152,6 +157,25 @@ public final class RaftNodeBuilder {
         return this;
     }
 
+    /**
+     * Sets how long the leader may be silent before this node starts an election: 250 ms to 30 s, 1 s by default. The
+     * election starts at a random time between this timeout and twice as long, and a leader steps down after twice as
+     * long without a majority. If the leader's connections close, as when its process dies, the election starts at once.
+     *
+     * <p>Raise it if network delays or pauses cause needless elections, and keep {@link #timeout} above twice its value.
+     * Use the same value on every node; it may be changed with a rolling restart.
+     *
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder electionTimeout(Duration timeout) {
+        this.electionTimeout = SetterChecks.once(
+                "electionTimeout",
+                this.electionTimeout,
+                TimeText.checked(
+                        "electionTimeout", timeout, TimeLimits.MIN_ELECTION_TIMEOUT, TimeLimits.MAX_ELECTION_TIMEOUT));
+        return this;
+    }
+
     /** Sets the maximum payload size in bytes: at most 16 MiB, 1 MiB by default. Use the same value on every node. */
     public RaftNodeBuilder maxMessageBytes(int bytes) {
         this.maxMessageBytes = SetterChecks.once(
@@ -249,7 +273,8 @@ public final class RaftNodeBuilder {
      */
     public RaftNode start() {
         NodeOptions options = options();
-        ReplicatedNode node = ReplicatedNode.start(options);
+        ReplicatedNode node = ReplicatedNode.start(
+                options, electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout));
         if (tracing != null) {
             node.tracing(tracing);
         }

@@ -96,6 +96,16 @@ public final class RaftQueueBuilder<T> {
         return this;
     }
 
+    /**
+     * See {@link RaftNodeBuilder#electionTimeout}.
+     *
+     * @since 0.4.0
+     */
+    public RaftQueueBuilder<T> electionTimeout(Duration timeout) {
+        node.electionTimeout(timeout);
+        return this;
+    }
+
     /** See {@link RaftNodeBuilder#diskWatermarkBytes}. */
     public RaftQueueBuilder<T> diskWatermarkBytes(long bytes) {
         node.diskWatermarkBytes(bytes);

@@ -2,6 +2,7 @@ package io.raftqueue;
 
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.ConnectedClient;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.TokenFile;
 import java.nio.file.Path;
@@ -115,7 +116,8 @@ public final class RaftQueueClientBuilder {
                 tokenSupplier,
                 timeout == null ? Duration.ofSeconds(10) : timeout,
                 maxMessageBytes == null ? 1 << 20 : maxMessageBytes,
-                MAX_BATCH_BYTES);
+                MAX_BATCH_BYTES,
+                Clock.SYSTEM);
         if (tracing != null) {
             client.tracing(tracing);
         }

@@ -10,9 +10,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitCallTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaCall;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ConditionEvents;
+import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.raftqueue.internal.net.PeerMessage;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
@@ -35,8 +40,13 @@ class ArchitectureTest {
     private static final String REPLICA = INTERNAL + "replica";
     private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
+    private static final String TIME = INTERNAL + "time..";
 
     private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
+
+    /** The uses of real time that remain, as class and member: defaults, and the lifetime of threads. */
+    private static final Set<String> REAL_TIME = Set.of(
+            "Timing SYSTEM", "Timing DEFAULT", "ReplicaStack join", "ReplicaStack awaitTermination", "Handoff poll");
 
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
@@ -54,9 +64,10 @@ class ArchitectureTest {
                         "javax.net.ssl..",
                         "javax.security.auth.x500..",
                         "org.slf4j.."),
-                rule(INTERNAL + "httpclient..", INTERNAL + "text..", "javax.net.ssl.."),
+                rule(INTERNAL + "httpclient..", TIME, INTERNAL + "text..", "javax.net.ssl.."),
                 rule(INTERNAL + "spi..", API, INTERNAL + "queue..", INTERNAL + "remote..", INTERNAL + "tls.."),
                 rule(INTERNAL + "wire.."),
+                rule(TIME),
                 rule(INTERNAL + "lifecycle..", "org.slf4j.."),
                 rule(INTERNAL + "heap.."),
                 rule(INTERNAL + "queue..", INTERNAL + "text..", INTERNAL + "wire.."),
@@ -106,6 +117,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA + ".status..",
+                        TIME,
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "text..",
@@ -118,6 +130,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA,
+                        TIME,
                         API,
                         INTERNAL + "heap..",
                         INTERNAL + "tls..",
@@ -144,6 +157,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA + ".runtime..",
+                        TIME,
                         API,
                         INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
@@ -162,6 +176,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node..",
+                        TIME,
                         API,
                         INTERNAL + "lifecycle..",
                         "io.raftqueue.codec..",
@@ -181,6 +196,7 @@ class ArchitectureTest {
                 rule(INTERNAL + "node.async..", API, INTERNAL + "text..", "org.slf4j.."),
                 rule(
                         INTERNAL + "node.fetch..",
+                        TIME,
                         API,
                         "io.raftqueue.codec..",
                         INTERNAL + "node.async..",
@@ -192,6 +208,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node.worker..",
+                        TIME,
                         API,
                         INTERNAL + "node.async..",
                         INTERNAL + "lifecycle..",
@@ -210,6 +227,7 @@ class ArchitectureTest {
                         REPLICA),
                 rule(
                         REMOTE + ".server..",
+                        TIME,
                         API,
                         REMOTE,
                         INTERNAL + "access..",
@@ -218,6 +236,7 @@ class ArchitectureTest {
                         REPLICA),
                 rule(
                         REMOTE + ".client..",
+                        TIME,
                         REMOTE,
                         API,
                         INTERNAL + "lifecycle..",
@@ -404,6 +423,48 @@ class ArchitectureTest {
                 .should()
                 .callMethodWhere(calls("orTimeout", "completeOnTimeout", "delayedExecutor"))
                 .check(CLASSES);
+    }
+
+    /**
+     * A test controls a node or a client only if all of its time comes from the injected clock. The exceptions are the
+     * servers and transports, whose sockets time out in real time, and the commands that run without a node.
+     */
+    @Test
+    void nodesAndClientsUseOnlyTheirInjectedClock() {
+        noClasses()
+                .that()
+                .resideInAPackage(INTERNAL + ".")
+                .and()
+                .resideOutsideOfPackages(
+                        TIME,
+                        HTTP + "..",
+                        INTERNAL + "net..",
+                        INTERNAL + "tls..",
+                        INTERNAL + "log.disk..",
+                        REPLICA + ".offline..")
+                .should(new ArchCondition<JavaClass>("use the machine's clock") {
+                    @Override
+                    public void check(JavaClass type, ConditionEvents events) {
+                        type.getAccessesFromSelf().stream()
+                                .filter(ArchitectureTest::usesRealTime)
+                                .filter(access -> !REAL_TIME.contains(type.getSimpleName() + " " + access.getName()))
+                                .forEach(access ->
+                                        events.add(SimpleConditionEvent.satisfied(access, access.getDescription())));
+                    }
+                })
+                .check(CLASSES);
+    }
+
+    private static boolean usesRealTime(JavaAccess<?> access) {
+        String target = access.getTarget().getFullName();
+        return target.matches("java\\.lang\\.System\\.(nanoTime|currentTimeMillis)\\(.*"
+                + "|java\\.time\\.(\\w+\\.now|Clock\\.system|InstantSource\\.system).*"
+                + "|java\\..*\\.(sleep|timedWait|timedJoin|parkNanos|parkUntil|awaitNanos|awaitUntil)\\(.*"
+                + "|(java\\.lang\\.Thread\\.join|.*\\.wait)\\(long.*"
+                + "|.*\\.(get|poll|offer|await|awaitTermination|tryLock|tryAcquire)\\(.*TimeUnit\\)"
+                + "|java\\.util\\.(Timer|Date|concurrent\\.ScheduledThreadPoolExecutor)\\.<init>.*"
+                + "|java\\.util\\.concurrent\\.Executors\\.new\\w*Scheduled.*"
+                + "|.*\\.(Clock\\.SYSTEM|Timing\\.DEFAULT)");
     }
 
     @Test

@@ -100,6 +100,7 @@ final class Demo implements AutoCloseable {
                     null,
                     List.of(),
                     List.of(),
+                    null,
                     SecuritySettings.NONE));
         }
     }

@@ -87,6 +87,14 @@ final class Flags {
     String rbind;
 
     @Option(
+            names = {"-election-timeout", "--election-timeout"},
+            paramLabel = "DURATION",
+            description =
+                    "How long the leader may be silent before an election, 250ms to 30s. Use the same value on every node. Default: 1s.")
+    @Nullable
+    String electionTimeout;
+
+    @Option(
             names = {"-host", "--host"},
             paramLabel = "NAME,...",
             description = "Host names that browsers may use for -haddr, besides localhost and IP addresses. Other "

@@ -104,6 +104,9 @@ record RunningNode(
         if (bind != null) {
             builder.bindAddress(bind.toString());
         }
+        if (settings.electionTimeout() != null) {
+            builder.electionTimeout(settings.electionTimeout());
+        }
         if (!settings.members().isEmpty()) {
             builder.members(settings.members().toArray(String[]::new));
         } else if (settings.leader()) {

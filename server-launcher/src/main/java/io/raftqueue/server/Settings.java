@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.OptionValue;
 import java.net.InetAddress;
@@ -11,6 +12,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,7 @@ import org.slf4j.LoggerFactory;
  * @param httpJoin HTTP address of a node whose cluster to join; null without -paddr
  * @param hosts host names that browsers may use for the HTTP address
  * @param members {@code id=host:port} of each initial member; empty without -members
+ * @param electionTimeout null for the default
  * @param protection the TLS, access and JMX settings
  */
 record Settings(
@@ -40,6 +43,7 @@ record Settings(
         @Nullable HostPort httpJoin,
         List<String> hosts,
         List<String> members,
+        @Nullable Duration electionTimeout,
         SecuritySettings protection) {
     static final String DEFAULT_RADDR = "localhost:3001";
     static final String DEFAULT_HADDR = "localhost:3000";
@@ -109,7 +113,18 @@ record Settings(
                 membership.entrySet().stream()
                         .map(member -> member.getKey() + "=" + member.getValue())
                         .toList(),
+                electionTimeout(OptionValue.text("election-timeout", flags.electionTimeout, environment, "")),
                 protection);
+    }
+
+    private static @Nullable Duration electionTimeout(OptionValue<String> option) {
+        return option.value().isEmpty()
+                ? null
+                : OptionValue.duration(
+                        option.source(),
+                        option.value(),
+                        TimeLimits.MIN_ELECTION_TIMEOUT,
+                        TimeLimits.MAX_ELECTION_TIMEOUT);
     }
 
     /** Whether this is a valid id. It also names the default directory, so {@code .} and {@code ..} are not allowed. */

@@ -36,7 +36,17 @@ class JoinThroughTest {
 
     private static void run(RaftNode node, HostPort address, HostPort peer, boolean startedAsVoter) {
         var settings = new Settings(
-                "node02", false, "node02", address, null, address, peer, List.of(), List.of(), SecuritySettings.NONE);
+                "node02",
+                false,
+                "node02",
+                address,
+                null,
+                address,
+                peer,
+                List.of(),
+                List.of(),
+                null,
+                SecuritySettings.NONE);
         new JoinTask(settings, peer, node, startedAsVoter, rejection -> {
                     throw new AssertionError(rejection);
                 })

@@ -29,6 +29,7 @@ public record ConsensusOptions(
         int batchBytes,
         long promotionLag,
         long earliestTerm) {
+    private static final Duration MAX_HEARTBEAT_INTERVAL = Duration.ofMillis(200);
     private static final long MAX_EPOCH_SECOND = (1L << 32) - (1L << 24);
 
     public ConsensusOptions {
@@ -69,11 +70,20 @@ public record ConsensusOptions(
 
     /** Returns the default options. */
     public static ConsensusOptions defaults() {
+        return of(Duration.ofSeconds(1));
+    }
+
+    /**
+     * Returns the options for this minimum election timeout. Heartbeats do not become rarer with a longer one, because
+     * they also carry the cluster time and show that a member is ready, and so that members may differ in their timeouts.
+     */
+    public static ConsensusOptions of(Duration electionTimeout) {
+        Duration heartbeat = electionTimeout.dividedBy(5);
         return new ConsensusOptions(
-                Duration.ofMillis(1000),
-                Duration.ofMillis(2000),
-                Duration.ofMillis(200),
-                Duration.ofMillis(2000),
+                electionTimeout,
+                electionTimeout.multipliedBy(2),
+                heartbeat.compareTo(MAX_HEARTBEAT_INTERVAL) < 0 ? heartbeat : MAX_HEARTBEAT_INTERVAL,
+                electionTimeout.multipliedBy(2),
                 Duration.ofMillis(60),
                 20_000,
                 4 << 20,

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.httpclient;
 
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
@@ -30,6 +31,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private final ServerAddress server;
     private final @Nullable Supplier<SSLContext> tls;
+    private final Clock clock;
     private final ScheduledExecutorService timer;
     private final Set<ServerConnection> open = ConcurrentHashMap.newKeySet();
 
@@ -50,21 +52,24 @@ public final class ConnectionPool implements AutoCloseable {
      * Creates a pool that connects lazily.
      *
      * @param tls called for each new connection; null for plain HTTP
-     * @param timer times out requests and idle connections; it should remove cancelled tasks
+     * @param timer a scheduler of that clock, which times out requests and idle connections
      */
-    public ConnectionPool(ServerAddress server, @Nullable Supplier<SSLContext> tls, ScheduledExecutorService timer) {
-        this(server, tls, timer, HostPort::resolveAll);
+    public ConnectionPool(
+            ServerAddress server, @Nullable Supplier<SSLContext> tls, Clock clock, ScheduledExecutorService timer) {
+        this(server, tls, clock, timer, HostPort::resolveAll);
     }
 
     ConnectionPool(
             ServerAddress server,
             @Nullable Supplier<SSLContext> tls,
+            Clock clock,
             ScheduledExecutorService timer,
             HostAddresses.Resolver resolver) {
-        this.addresses = new HostAddresses(resolver);
-        this.watchdog = new Watchdog(timer, this::checkTimeouts);
+        this.addresses = new HostAddresses(resolver, clock);
+        this.watchdog = new Watchdog(clock, timer, this::checkTimeouts);
         this.server = server;
         this.tls = tls;
+        this.clock = clock;
         this.timer = timer;
     }
 
@@ -211,7 +216,7 @@ public final class ConnectionPool implements AutoCloseable {
     void release(ServerConnection connection, boolean reusable) {
         connection.setTimeout(null);
         if (reusable) {
-            idle.addFirst(new Idle(connection, System.nanoTime()));
+            idle.addFirst(new Idle(connection, clock.nanoTime()));
             scheduleEviction();
         } else {
             discard(connection);
@@ -227,7 +232,7 @@ public final class ConnectionPool implements AutoCloseable {
 
     private void closeIdle() {
         for (Idle entry : List.copyOf(idle)) {
-            if (System.nanoTime() - entry.since() > IDLE_NANOS && idle.remove(entry)) {
+            if (clock.nanoTime() - entry.since() > IDLE_NANOS && idle.remove(entry)) {
                 discard(entry.connection());
             }
         }

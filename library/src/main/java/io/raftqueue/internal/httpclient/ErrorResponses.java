@@ -59,11 +59,11 @@ public final class ErrorResponses {
      *
      * @return 0 if the header is null, malformed or in the past
      */
-    public static long retryAfterMillis(@Nullable String header) {
-        return header == null ? 0 : retryAfterMillis(header.strip(), Instant.now());
-    }
-
-    static long retryAfterMillis(String value, Instant now) {
+    public static long retryAfterMillis(@Nullable String header, Instant now) {
+        if (header == null) {
+            return 0;
+        }
+        String value = header.strip();
         if (value.matches("[0-9]+")) {
             return TimeUnit.SECONDS.toMillis(value.length() > 9 ? Integer.MAX_VALUE : Integer.parseInt(value));
         }

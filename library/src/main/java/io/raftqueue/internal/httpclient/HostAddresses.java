@@ -2,6 +2,7 @@ package io.raftqueue.internal.httpclient;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.time.Clock;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Collections;
@@ -25,6 +26,7 @@ final class HostAddresses {
     }
 
     private final Resolver resolver;
+    private final Clock clock;
 
     /** The value of {@link #failures} at each address's last failure. */
     @GuardedBy("this")
@@ -39,7 +41,8 @@ final class HostAddresses {
 
     private volatile long resolvedAt;
 
-    HostAddresses(Resolver resolver) {
+    HostAddresses(Resolver resolver, Clock clock) {
+        this.clock = clock;
         this.resolver = resolver;
     }
 
@@ -57,7 +60,7 @@ final class HostAddresses {
 
     private synchronized InetSocketAddress select(HostPort host, List<InetSocketAddress> all) {
         count = all.size();
-        resolvedAt = System.nanoTime();
+        resolvedAt = clock.nanoTime();
         refreshable = isFixed(host.host()) ? null : host;
         lastFailure.keySet().retainAll(all);
         InetSocketAddress selected = current;
@@ -104,7 +107,7 @@ final class HostAddresses {
      * thread, because a slow DNS server must not delay requests on healthy connections.
      */
     void refreshIfDue() {
-        if (refreshable != null && System.nanoTime() - resolvedAt > REFRESH_NANOS) {
+        if (refreshable != null && clock.nanoTime() - resolvedAt > REFRESH_NANOS) {
             HostPort host = claimRefresh();
             if (host != null) {
                 Background.run("raftqueue-dns", () -> refresh(host));
@@ -122,7 +125,7 @@ final class HostAddresses {
         try {
             select(host, resolver.resolve(host, failures));
         } catch (UnknownHostException e) { // the open connections remain usable
-            resolvedAt = System.nanoTime();
+            resolvedAt = clock.nanoTime();
             refreshable = host;
         }
     }

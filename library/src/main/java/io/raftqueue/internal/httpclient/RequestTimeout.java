@@ -1,7 +1,6 @@
 package io.raftqueue.internal.httpclient;
 
 import static io.raftqueue.internal.httpclient.Watchdog.NEVER;
-import static io.raftqueue.internal.httpclient.Watchdog.now;
 import static io.raftqueue.internal.httpclient.Watchdog.plus;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
@@ -30,7 +29,7 @@ final class RequestTimeout {
 
     private final Watchdog watchdog;
     private final long serverWaitMillis;
-    private final long startedAt = now();
+    private final long startedAt;
 
     @GuardedBy("this")
     private long progressMillis;
@@ -51,6 +50,7 @@ final class RequestTimeout {
 
     RequestTimeout(Watchdog watchdog, long progressMillis, long serverWaitMillis, long totalMillis) {
         this.watchdog = watchdog;
+        this.startedAt = watchdog.now();
         this.progressMillis = progressMillis;
         this.serverWaitMillis = serverWaitMillis;
         this.limit = plus(startedAt, totalMillis);
@@ -77,7 +77,7 @@ final class RequestTimeout {
         boolean probed = uploadedBytes >= MIN_PROBED_BYTES;
         drainedAt = probed ? plus(plus(startedAt, drainMillis), millis) : 0;
         probing = false;
-        expireAt(plus(now(), probed ? millis : plus(millis, drainMillis)));
+        expireAt(plus(watchdog.now(), probed ? millis : plus(millis, drainMillis)));
     }
 
     @GuardedBy("this")
@@ -100,7 +100,7 @@ final class RequestTimeout {
 
     /** Called by the watchdog. After {@link Verdict#PROBE}, the request expires unless {@link #serverIsAlive} follows. */
     synchronized Verdict check() {
-        long now = now();
+        long now = watchdog.now();
         if (now < deadline) {
             watchdog.checkAt(deadline);
             return Verdict.WAIT;
@@ -115,7 +115,7 @@ final class RequestTimeout {
     synchronized void serverIsAlive() {
         if (probing) {
             probing = false;
-            expireAt(plus(now(), progressMillis));
+            expireAt(plus(watchdog.now(), progressMillis));
         }
     }
 

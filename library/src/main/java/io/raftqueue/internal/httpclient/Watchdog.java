@@ -1,6 +1,7 @@
 package io.raftqueue.internal.httpclient;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.time.Clock;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +15,8 @@ final class Watchdog {
     /** A time that never comes. */
     static final long NEVER = Long.MAX_VALUE;
 
-    private static final long ORIGIN = System.nanoTime();
+    private final Clock clock;
+    private final long origin;
 
     private final ScheduledExecutorService timer;
     private final Runnable check;
@@ -24,14 +26,16 @@ final class Watchdog {
     private @Nullable Future<?> scheduled;
 
     /** @param check must call {@link #checkAt} again for each deadline that has not yet passed */
-    Watchdog(ScheduledExecutorService timer, Runnable check) {
+    Watchdog(Clock clock, ScheduledExecutorService timer, Runnable check) {
+        this.clock = clock;
+        this.origin = clock.nanoTime();
         this.timer = timer;
         this.check = check;
     }
 
     /** Returns a monotonic time in milliseconds that is never negative. */
-    static long now() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - ORIGIN);
+    long now() {
+        return TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - origin);
     }
 
     /** Adds a duration to a time, saturating at {@link #NEVER}. */

@@ -12,6 +12,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.remote.client.RemoteReplica;
+import io.raftqueue.internal.time.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,9 +41,10 @@ public final class ConnectedClient implements RaftQueueClient {
             Supplier<@Nullable String> token,
             Duration deadline,
             int maxMessageBytes,
-            int maxBatchBytes) {
+            int maxBatchBytes,
+            Clock clock) {
         String name = "client" + COUNT.incrementAndGet();
-        this.replica = new RemoteReplica(name, deadline, servers, tls, token);
+        this.replica = new RemoteReplica(name, deadline, servers, tls, token, clock);
         var options = new NodeOptions(
                 name,
                 Path.of(""),
@@ -57,7 +59,7 @@ public final class ConnectedClient implements RaftQueueClient {
                 true,
                 false,
                 List.of());
-        this.node = ReplicatedNode.withBackend(options, ignored -> replica);
+        this.node = ReplicatedNode.withBackend(options, clock, ignored -> replica);
     }
 
     /** See {@link ReplicatedNode#tracing}. */

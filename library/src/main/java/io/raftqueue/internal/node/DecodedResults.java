@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import io.raftqueue.CodecException;
 import io.raftqueue.internal.net.LimitedWarnings;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,12 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class DecodedResults<R> {
     private final LimitedWarnings log;
+    private final Clock clock;
     private final List<R> decoded = new ArrayList<>();
     private @Nullable CodecException first;
     private int undecodable;
 
-    DecodedResults(LimitedWarnings log) {
+    DecodedResults(LimitedWarnings log, Clock clock) {
         this.log = log;
+        this.clock = clock;
     }
 
     void add(Supplier<R> decoding) {
@@ -46,7 +49,7 @@ final class DecodedResults<R> {
                             + " messages because they cannot be decoded; read them with "
                             + "PayloadCodec.bytes(). The first failure: "
                             + first.getMessage(),
-                    System.nanoTime());
+                    clock.nanoTime());
         }
         return List.copyOf(decoded);
     }

@@ -47,7 +47,7 @@ final class Inspection<T> {
      */
     List<MessageStatus<T>> messages(Set<MessageState> states, long fromId, int limit) {
         Set<StoredState> wanted = toStoredStates(states);
-        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable);
+        var results = new DecodedResults<MessageStatus<T>>(queue.undecodable, backend.clock());
         long from = Math.max(0, fromId);
         long end = Long.MAX_VALUE;
         while (results.size() < limit && from < end) {
@@ -160,10 +160,10 @@ final class Inspection<T> {
     }
 
     /** Converts a cluster time to this machine's wall clock, and 0 to null. */
-    private static @Nullable Instant toInstant(long clusterTime, QueueBackend.Messages found) {
+    private @Nullable Instant toInstant(long clusterTime, QueueBackend.Messages found) {
         return clusterTime == 0
                 ? null
-                : Instant.ofEpochMilli(System.currentTimeMillis() + clusterTime - found.clusterTime());
+                : Instant.ofEpochMilli(backend.clock().currentTimeMillis() + clusterTime - found.clusterTime());
     }
 
     static MessageStatus.@Nullable Reason reason(StoredState state) {

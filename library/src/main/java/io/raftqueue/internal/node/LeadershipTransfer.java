@@ -6,6 +6,7 @@ import io.raftqueue.MembershipException.Reason;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.time.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +19,7 @@ final class LeadershipTransfer {
 
     private final Supplier<NodeStatus> currentStatus;
     private final Consumer<String> requestTransfer;
+    private final Clock clock;
     private final ScheduledExecutorService timer;
     private final String target;
     private final long deadline;
@@ -26,11 +28,13 @@ final class LeadershipTransfer {
     LeadershipTransfer(
             Supplier<NodeStatus> currentStatus,
             Consumer<String> requestTransfer,
+            Clock clock,
             ScheduledExecutorService timer,
             String target,
             long deadline) {
         this.currentStatus = currentStatus;
         this.requestTransfer = requestTransfer;
+        this.clock = clock;
         this.timer = timer;
         this.target = target;
         this.deadline = deadline;
@@ -75,7 +79,7 @@ final class LeadershipTransfer {
         } else if (leader != null && !leader.equals(status.id())) {
             done.completeExceptionally(new MembershipException(
                     Reason.CONFLICT, leader + " was elected in the meantime: send the request there"));
-        } else if (System.nanoTime() - deadline >= 0) {
+        } else if (clock.nanoTime() - deadline >= 0) {
             done.completeExceptionally(new OutcomeUnknownException(
                     target + " did not become the leader in time, but still may; a retry is safe (" + status + ")"));
         } else {

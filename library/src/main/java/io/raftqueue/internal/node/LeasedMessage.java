@@ -29,7 +29,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     private final Leases<T> leases;
     final FetchedMessage fetched;
     final FetchedMessage.Lease lease;
-    /** The {@link System#nanoTime()} until which the lease is guaranteed to last. */
+    /** The time until which the lease is guaranteed to last. */
     volatile long leaseDeadline;
 
     /** Whether the consumer has settled it. */
@@ -135,7 +135,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public Duration leaseRemaining() {
-        return Duration.ofNanos(Math.max(0, leaseDeadline - System.nanoTime()));
+        return Duration.ofNanos(Math.max(0, leaseDeadline - leases.clock().nanoTime()));
     }
 
     private void settle(Settlement settlement) {
@@ -166,7 +166,7 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     /**
-     * @param submittedAt the {@link System#nanoTime()} at which the settlement was submitted
+     * @param submittedAt the time at which the settlement was submitted
      */
     void onSettled(Settlement settlement, boolean stale, long submittedAt) {
         boolean extended = settlement.kind() == Settlement.Kind.EXTEND;

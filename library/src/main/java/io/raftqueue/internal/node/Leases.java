@@ -28,6 +28,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.time.Clock;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,6 +65,10 @@ final class Leases<T> implements WorkSource<T> {
     Leases(ReplicatedQueue<T> queue, ReplicatedNode node) {
         this.queue = queue;
         this.node = node;
+    }
+
+    Clock clock() {
+        return node.clock;
     }
 
     String receipt(long queueUid, DeliveryCommand.Delivery delivery) {
@@ -156,7 +161,7 @@ final class Leases<T> implements WorkSource<T> {
      * deliveries, which were skipped.
      */
     CompletableFuture<List<LeasedDelivery<T>>> settleLeased(List<LeasedMessage<T>> batch, Settlement settlement) {
-        long submittedAt = System.nanoTime();
+        long submittedAt = node.clock.nanoTime();
         CompletableFuture<Result> result = submit(
                 batch.get(0).fetched.queueUid(),
                 batch.stream().map(LeasedMessage::deliveryId).toList(),
@@ -231,7 +236,7 @@ final class Leases<T> implements WorkSource<T> {
                         error.getBytes(StandardCharsets.UTF_8),
                         "text/plain",
                         Map.of(),
-                        System.currentTimeMillis(),
+                        node.clock.currentTimeMillis(),
                         null);
         return new DeliveryCommand.Nack(queue.name(), queueUid, deliveries, type, delayMillis, text);
     }
@@ -245,7 +250,7 @@ final class Leases<T> implements WorkSource<T> {
                     "message " + message.id() + " of queue " + queue.name() + " was dead-lettered: "
                             + (rejected ? "it was rejected" : "it reached the delivery limit of " + count)
                             + (settlement.error() == null ? "" : ": " + settlement.error()),
-                    System.nanoTime());
+                    node.clock.nanoTime());
         }
     }
 
@@ -264,7 +269,7 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     private CompletableFuture<?> extend(long queueUid, List<LeasedMessage<T>> leased, long leaseNanos) {
-        long submittedAt = System.nanoTime();
+        long submittedAt = node.clock.nanoTime();
         Settlement settlement = Settlement.extend(Duration.ofNanos(leaseNanos));
         return settle(queueUid, leased.stream().map(LeasedMessage::deliveryId).toList(), settlement)
                 .whenComplete((positions, failure) -> {
@@ -283,7 +288,7 @@ final class Leases<T> implements WorkSource<T> {
                                 expiredLeases.add(
                                         "the lease of " + item
                                                 + " expired while it was being handled: it may be handled twice",
-                                        System.nanoTime());
+                                        node.clock.nanoTime());
                             }
                         }
                     }

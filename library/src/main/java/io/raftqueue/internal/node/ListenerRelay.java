@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
 import io.raftqueue.Role;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -34,12 +35,14 @@ final class ListenerRelay implements NodeListener {
 
     private final List<Registration> listeners = new CopyOnWriteArrayList<>();
     private final ThreadFactory threads;
+    private final Clock clock;
     private final Consumer<Throwable> whenFailed;
     private final ConcurrentMap<String, Long> lastQueueFullNanos = new ConcurrentHashMap<>();
 
     /** Calls {@code whenFailed} on the backend's thread before any listener is notified of a failure. */
-    ListenerRelay(List<NodeListener> listeners, ThreadFactory threads, Consumer<Throwable> whenFailed) {
+    ListenerRelay(List<NodeListener> listeners, ThreadFactory threads, Clock clock, Consumer<Throwable> whenFailed) {
         this.threads = threads;
+        this.clock = clock;
         this.whenFailed = whenFailed;
         listeners.forEach(this::add);
     }
@@ -120,7 +123,7 @@ final class ListenerRelay implements NodeListener {
 
     @Override
     public void queueFull(String queue) {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         Long last = lastQueueFullNanos.get(queue);
         if (last == null || now - last >= QUEUE_FULL_INTERVAL_NANOS) {
             // Do not leak entries for deleted queues.

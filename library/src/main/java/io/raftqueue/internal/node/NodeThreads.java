@@ -1,10 +1,11 @@
 package io.raftqueue.internal.node;
 
 import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.time.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -20,18 +21,14 @@ final class NodeThreads implements Executor, AutoCloseable {
     private final String name;
     private final CallbackThreads callbacks;
     private final ThreadPoolExecutor readers;
-    final ScheduledThreadPoolExecutor timer;
+    final ScheduledExecutorService timer;
 
-    NodeThreads(String id) {
+    NodeThreads(String id, Clock clock) {
         this.name = "raftqueue-" + (id.isEmpty() ? "node" : id);
         this.readers = new ThreadPoolExecutor(
                 READERS, READERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("reader"));
         readers.prestartAllCoreThreads(); // creating a thread later could fail with messages in flight
-        // Discards tasks after shutdown: waiting callers have already failed, and new ones are rejected.
-        this.timer = new ScheduledThreadPoolExecutor(1, named("timer"), new ThreadPoolExecutor.DiscardPolicy());
-        timer.setRemoveOnCancelPolicy(true);
-        timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        timer.prestartCoreThread(); // like the readers, because every callback needs it
+        this.timer = clock.newScheduler(named("timer"));
         this.callbacks = new CallbackThreads(name + "-completions", timer);
     }
 

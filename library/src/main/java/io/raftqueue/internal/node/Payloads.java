@@ -9,6 +9,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.ReservedHeaders;
+import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Objects;
 
@@ -18,12 +19,14 @@ final class Payloads<T> {
     private final PayloadCodec<T> codec;
     final MessageLimits limits;
     private final Traces traces;
+    private final Clock clock;
 
-    Payloads(String queue, PayloadCodec<T> codec, NodeOptions options, Traces traces) {
+    Payloads(String queue, PayloadCodec<T> codec, NodeOptions options, Traces traces, Clock clock) {
         this.queue = queue;
         this.codec = codec;
         this.limits = new MessageLimits(queue, options);
         this.traces = traces;
+        this.clock = clock;
     }
 
     MessageBody encode(T payload, SendOptions options) {
@@ -73,7 +76,7 @@ final class Payloads<T> {
             headers.put(ReservedHeaders.NAME, options.name());
         }
         var message = new MessageBody(
-                encoded.bytes(), encoded.contentType(), headers, System.currentTimeMillis(), options.key());
+                encoded.bytes(), encoded.contentType(), headers, clock.currentTimeMillis(), options.key());
         limits.check(message, number);
         return message;
     }

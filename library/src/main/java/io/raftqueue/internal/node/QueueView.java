@@ -18,7 +18,6 @@ import java.util.Spliterators;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -115,7 +114,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
 
     @Override
     public boolean offer(T element, long timeout, TimeUnit unit) throws InterruptedException {
-        long start = System.nanoTime();
+        long start = node.clock.nanoTime();
         long timeoutNanos = Math.max(0, unit.toNanos(timeout));
         Objects.requireNonNull(element, "element");
         if (Thread.interrupted()) {
@@ -131,7 +130,8 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
             if (hasCapacity(bytes) && (waited ? offerUnderLock(element, bytes) : offer(element))) {
                 return true;
             }
-            long remaining = timeoutNanos - (System.nanoTime() - start);
+            long now = node.clock.nanoTime();
+            long remaining = timeoutNanos - (now - start);
             if (remaining <= 0) {
                 if (hasLeader()) {
                     return false;
@@ -140,7 +140,7 @@ public final class QueueView<T> extends AbstractQueue<T> implements BlockingQueu
                         + TimeText.of(unit.toMillis(timeout)) + ": "
                         + node.backend.describeState());
             }
-            LockSupport.parkNanos(this, Math.min(POLL_INTERVAL_NANOS, remaining));
+            node.clock.parkUntil(now + Math.min(POLL_INTERVAL_NANOS, remaining));
             if (Thread.interrupted()) {
                 throw new InterruptedException("interrupted while " + queue + " was full, or had no leader");
             }

@@ -55,6 +55,7 @@ import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
@@ -64,6 +65,7 @@ import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.spi.WorkerControl;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -96,6 +98,7 @@ public final class ReplicatedNode
     private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     final NodeOptions options;
+    final Clock clock;
     final NodeThreads threads;
     private final ListenerRelay relay;
     final QueueBackend backend;
@@ -110,7 +113,7 @@ public final class ReplicatedNode
     private final CompletableFuture<LocalConsumers> started = new CompletableFuture<>();
 
     final Receipts receipts;
-    final Traces traces = new Traces(this::stateMachineValidates);
+    final Traces traces;
 
     /** Serves remote clients. Created on the first client request. */
     @GuardedBy("this")
@@ -126,10 +129,13 @@ public final class ReplicatedNode
     private final List<Lock> senderLocks =
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
-    private ReplicatedNode(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
+    private ReplicatedNode(
+            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
         this.options = options;
-        this.threads = new NodeThreads(options.id());
-        this.relay = new ListenerRelay(options.listeners(), threads.named("listeners"), this::failed);
+        this.clock = clock;
+        this.traces = new Traces(this::stateMachineValidates, clock);
+        this.threads = new NodeThreads(options.id(), clock);
+        this.relay = new ListenerRelay(options.listeners(), threads.named("listeners"), clock, this::failed);
         try {
             this.backend = opener.apply(options.withListeners(List.of(relay)));
         } catch (RuntimeException | Error e) {
@@ -146,29 +152,29 @@ public final class ReplicatedNode
                 backend,
                 threads.timer,
                 threads.readers(),
-                System::nanoTime,
                 options.maxMessageBytes(),
                 new FetchedBytes(maxFetchedBytes, fetchedHeap));
-        this.workers = new Workers(backend.id(), threads.timer, threads, this::close);
+        this.workers = new Workers(backend.id(), clock, threads.timer, threads, this::close);
         started.complete(consumers);
     }
 
     /**
      * Starts a node on a different backend, such as that of a client.
      *
-     * @param opener creates the backend
+     * @param opener creates the backend, which must use the same clock
      */
-    public static ReplicatedNode withBackend(NodeOptions options, Function<NodeOptions, QueueBackend> opener) {
-        return start(options, opener, defaultMaxFetchedBytes());
+    public static ReplicatedNode withBackend(
+            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener) {
+        return start(options, clock, opener, defaultMaxFetchedBytes());
     }
 
     private static long defaultMaxFetchedBytes() {
         return MemoryLimits.ofThisProcess().fetchedMessages();
     }
 
-    /** Starts a node with these options. */
-    public static ReplicatedNode start(NodeOptions options) {
-        return start(options, Replica::start, defaultMaxFetchedBytes());
+    /** Starts a member of a cluster. */
+    public static ReplicatedNode start(NodeOptions options, Timing timing) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, timing));
     }
 
     /**
@@ -176,8 +182,9 @@ public final class ReplicatedNode
      *
      * @param maxFetchedBytes the limit on taken messages that have not yet reached their callers
      */
-    static ReplicatedNode start(NodeOptions options, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
-        return new ReplicatedNode(options, opener, maxFetchedBytes);
+    static ReplicatedNode start(
+            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
+        return new ReplicatedNode(options, clock, opener, maxFetchedBytes);
     }
 
     /** Returns a queue handle that closes {@code node} when it is closed. */
@@ -280,7 +287,7 @@ public final class ReplicatedNode
     private <T> RaftQueue<T> queue(String name, PayloadCodec<T> codec, Runnable afterClose) {
         Name.checked("queue name", name);
         Objects.requireNonNull(codec, "codec");
-        var payloads = new Payloads<>(name, codec, options, traces);
+        var payloads = new Payloads<>(name, codec, options, traces, clock);
         return new ReplicatedQueue<>(this, name, payloads, options.deadline(), new HandleState(name, this, afterClose));
     }
 
@@ -347,7 +354,7 @@ public final class ReplicatedNode
     private QueueStats stats(ReplicatedQueueStats stats) {
         // A server of 0.2.0 reports no send time while all ready messages are blocked.
         long sentAt = stats.headSentAtMillis();
-        long age = stats.depth() == 0 || sentAt == 0 ? 0 : Math.max(0, System.currentTimeMillis() - sentAt);
+        long age = stats.depth() == 0 || sentAt == 0 ? 0 : Math.max(0, clock.currentTimeMillis() - sentAt);
         return new QueueStats(
                 stats.name(),
                 stats.depth(),
@@ -480,7 +487,12 @@ public final class ReplicatedNode
     public CompletableFuture<Void> lead(String id, Duration deadline) {
         checkRunning();
         CompletableFuture<Void> done = new LeadershipTransfer(
-                        this::status, to -> member().transferLeadership(to), threads.timer, id, deadline(deadline))
+                        this::status,
+                        to -> member().transferLeadership(to),
+                        clock,
+                        threads.timer,
+                        id,
+                        deadline(deadline))
                 .start();
         Runnable end = () -> done.completeExceptionally(
                 new OutcomeUnknownException("node " + id() + " is closing, and transfers leadership to any member"));
@@ -508,13 +520,13 @@ public final class ReplicatedNode
 
     @Override
     public void awaitReady(Duration timeout) throws InterruptedException {
-        long start = System.nanoTime();
+        long start = clock.nanoTime();
         long deadline = deadline(timeout);
         while (true) {
             RaftQueueException failure = null;
             try {
                 // A node that appears ready gets time to confirm it, even past the deadline.
-                long end = System.nanoTime() + (status().ready() ? CONFIRM_NANOS : 0);
+                long end = clock.nanoTime() + (status().ready() ? CONFIRM_NANOS : 0);
                 Calls.awaitInterruptibly(backend.readBarrier(end - deadline > 0 ? end : deadline));
             } catch (NodeFailedException | ClosedException | NotAllowedException e) {
                 throw e;
@@ -525,13 +537,13 @@ public final class ReplicatedNode
             if (failure == null && status.ready()) {
                 return;
             }
-            if (System.nanoTime() - deadline >= 0) {
+            if (clock.nanoTime() - deadline >= 0) {
                 String reasons = status.ready() ? "no leader confirmed it" : String.join("; ", status.notReady());
                 String message = "not ready: " + reasons + ": " + backend.describeState() + ", after "
-                        + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start));
+                        + TimeText.rounded(TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - start));
                 throw failure == null ? new NoLeaderException(message) : new NoLeaderException(message, failure);
             }
-            TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
+            clock.sleepUntil(clock.nanoTime() + POLL_INTERVAL_NANOS);
         }
     }
 
@@ -720,9 +732,9 @@ public final class ReplicatedNode
         return Calls.completeOn(inner, threads);
     }
 
-    static long deadline(Duration timeout) {
+    long deadline(Duration timeout) {
         Duration bounded = timeout.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365) : timeout;
-        return System.nanoTime() + (bounded.isNegative() ? 0 : bounded.toNanos());
+        return clock.nanoTime() + (bounded.isNegative() ? 0 : bounded.toNanos());
     }
 
     @Override

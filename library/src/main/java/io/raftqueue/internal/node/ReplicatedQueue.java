@@ -309,7 +309,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     long deadline() {
-        return System.nanoTime() + view.timeoutNanos;
+        return node.clock.nanoTime() + view.timeoutNanos;
     }
 
     @Override
@@ -543,7 +543,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<Message<T>> browse(int limit) {
-        var messages = new DecodedResults<Message<T>>(undecodable);
+        var messages = new DecodedResults<Message<T>>(undecodable, node.clock);
         browseIterator(limit, false).forEachRemaining(message -> messages.add(() -> decoded(message)));
         return messages.all();
     }

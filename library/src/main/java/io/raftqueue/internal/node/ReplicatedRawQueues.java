@@ -41,7 +41,7 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     private long deadline() {
-        return ReplicatedNode.deadline(node.options.deadline());
+        return node.deadline(node.options.deadline());
     }
 
     private CompletableFuture<Result> submit(Supplier<Command> command) {
@@ -104,7 +104,7 @@ final class ReplicatedRawQueues implements RawQueues {
                         change.deadLetterQueue(),
                         change.putLabels(),
                         change.removeLabels(),
-                        System.currentTimeMillis())));
+                        node.clock.currentTimeMillis())));
     }
 
     private static boolean isRefused(Result result, Result.Refusal reason) {

@@ -93,8 +93,8 @@ final class SendCommands<T> {
                 body, delay, timeToLive, new Scheduling(options.priority(), onName, withAck && options.at() != null));
     }
 
-    private static Duration until(Instant at) {
-        Duration wait = Duration.between(Instant.now(), at);
+    private Duration until(Instant at) {
+        Duration wait = Duration.between(node.clock.instant(), at);
         if (wait.compareTo(TimeLimits.MAX_DELAY) > 0) {
             throw new IllegalArgumentException(
                     "at is " + at + ": it must be at most " + TimeText.of(TimeLimits.MAX_DELAY) + " from now");

@@ -32,7 +32,7 @@ final class SettingsChange {
         this.node = node;
         this.queue = queue;
         this.change = change;
-        this.deadline = System.nanoTime() + timeoutNanos;
+        this.deadline = node.clock.nanoTime() + timeoutNanos;
     }
 
     CompletableFuture<Void> submit() {
@@ -105,7 +105,7 @@ final class SettingsChange {
                         deadLetterQueue,
                         Map.of(),
                         Set.of(),
-                        System.currentTimeMillis());
+                        node.clock.currentTimeMillis());
         return node.backend.submit(new Command.Configure(queue, changed, options), deadline);
     }
 }

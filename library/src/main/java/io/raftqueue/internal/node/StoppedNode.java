@@ -15,6 +15,7 @@ import io.raftqueue.internal.replica.offline.Recovery;
 import io.raftqueue.internal.replica.offline.StoppedReplica;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.SettingValues;
+import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -37,10 +38,12 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
     private static final int PAGE_SIZE = 4_096;
 
     private final Path directory;
+    private final Clock clock;
     private @Nullable Tls tls;
     private @Nullable String raftAddress;
 
-    public StoppedNode(Path directory) {
+    public StoppedNode(Path directory, Clock clock) {
+        this.clock = clock;
         this.directory = directory;
     }
 
@@ -81,7 +84,7 @@ public final class StoppedNode implements NodeDirectory, QueueDefinition.Source 
     @Override
     public List<String> messages(Predicate<String> queues, Consumer<Stored> consumer) {
         try (StoppedReplica replica = StoppedReplica.open(directory, true)) {
-            long now = System.currentTimeMillis();
+            long now = clock.currentTimeMillis();
             long clusterTime = replica.clusterWallMillis(now);
             List<String> missing = new ArrayList<>();
             for (ReplicatedQueueStats queue : replica.state().allStats()) {

@@ -5,6 +5,7 @@ import io.raftqueue.Tracing;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -18,6 +19,7 @@ final class Traces {
     private static final Logger LOG = LoggerFactory.getLogger(Traces.class);
 
     private final BooleanSupplier keysIgnoreTraces;
+    private final Clock clock;
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private volatile @Nullable Tracing tracing;
 
@@ -25,7 +27,8 @@ final class Traces {
      * @param keysIgnoreTraces false while a retry with an idempotency key must have identical headers, as in earlier
      *     releases
      */
-    Traces(BooleanSupplier keysIgnoreTraces) {
+    Traces(BooleanSupplier keysIgnoreTraces, Clock clock) {
+        this.clock = clock;
         this.keysIgnoreTraces = keysIgnoreTraces;
     }
 
@@ -96,6 +99,6 @@ final class Traces {
     }
 
     private void logFailure(String message, Throwable cause) {
-        warnings.add(message + ": " + Causes.textOf(cause, cause::toString), System.nanoTime());
+        warnings.add(message + ": " + Causes.textOf(cause, cause::toString), clock.nanoTime());
     }
 }

@@ -8,6 +8,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,12 +23,15 @@ import org.jspecify.annotations.Nullable;
  * them has is in {@link ClusterMember} and {@link ClientBackend}.
  * Futures fail with {@link io.raftqueue.RaftQueueException}s
  * only. Callbacks run on the backend's threads: do not block in them. Deadlines are values of
- * {@link System#nanoTime()}.
+ * {@link #clock}.
  */
 public interface QueueBackend extends AutoCloseable {
 
     /** The id of this member, or the name of this client. */
     String id();
+
+    /** The clock of this backend and of its deadlines. */
+    Clock clock();
 
     /**
      * Applies the command exactly once on every member, in the order of submission to this replica. A command above
@@ -138,7 +142,7 @@ public interface QueueBackend extends AutoCloseable {
      * messages, and for {@link #close}. Calls are accepted until then.
      */
     default long beginShutdown() {
-        return System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
+        return clock().nanoTime() + TimeUnit.SECONDS.toNanos(3);
     }
 
     /** Returns the reasons why calls are unlikely to succeed now; empty if this backend is ready. Never blocks. */

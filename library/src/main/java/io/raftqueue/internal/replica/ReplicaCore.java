@@ -106,7 +106,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         this.consensus = consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random());
         this.membership = new Membership(
                 env.self(), env.network(), consensus, log, epoch << 16, env.uuids(), env.events()::describeNode, this);
-        this.heap = new HeapCapacity(env.heap());
+        this.heap = new HeapCapacity(env.heap(), env.nanoTime());
         this.calls = new OpenCalls(env.self().name(), heap.inFlight());
         this.session = new CoreSessionHost(this).newSession(epoch);
         this.reads = new LinearizableReads(

@@ -18,6 +18,7 @@ import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.HashMap;
@@ -107,9 +108,9 @@ public final class ReplicaFacade {
      * Writes the latest snapshot and its messages. Throws the exception from {@code closedException} if the node closes
      * meanwhile.
      */
-    public void backup(OutputStream to, Supplier<RaftQueueException> closedException)
+    public void backup(OutputStream to, Clock clock, Supplier<RaftQueueException> closedException)
             throws IOException, InterruptedException {
-        new ThrottledBackup(core, closedException).write(to);
+        new ThrottledBackup(core, clock, closedException).write(to);
     }
 
     // The Raft thread

@@ -22,8 +22,8 @@ final class StallDetector {
     /** After a stall of this length, the node reports that it is not ready. */
     private static final long UNRESPONSIVE_MILLIS = 3_000;
 
-    /** Half of the minimum election timeout. */
-    private static final long SHORT_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** With a long election timeout, a gap of this length is still a stall. */
+    private static final long MAX_SHORT_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** How long it may take to read the messages that queued up during a stall. */
     private static final long BACKLOG_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -33,6 +33,10 @@ final class StallDetector {
 
     private final LongSupplier nanoTime;
     private final LongSupplier wallMillis;
+
+    /** Half of the minimum election timeout. */
+    private final long shortStallNanos;
+
     private final long longStallNanos;
     private volatile ClockSample latest;
     private long backlogUntil;
@@ -41,6 +45,7 @@ final class StallDetector {
         this.nanoTime = nanoTime;
         this.wallMillis = wallMillis;
         this.longStallNanos = quorumTimeout.toNanos();
+        this.shortStallNanos = Math.min(MAX_SHORT_STALL_NANOS, longStallNanos / 4);
         this.latest = new ClockSample(nanoTime.getAsLong(), wallMillis.getAsLong(), Stall.NONE);
         this.backlogUntil = latest.nanos();
     }
@@ -57,7 +62,7 @@ final class StallDetector {
         } while (nanos - before > MAX_SKEW_NANOS);
 
         long gap = nanos - latest.nanos();
-        Stall stall = gap > longStallNanos ? Stall.LONG : gap >= SHORT_STALL_NANOS ? Stall.SHORT : Stall.NONE;
+        Stall stall = gap > longStallNanos ? Stall.LONG : gap >= shortStallNanos ? Stall.SHORT : Stall.NONE;
         if (stall != Stall.NONE) {
             backlogUntil = nanos + BACKLOG_NANOS;
         }

@@ -5,6 +5,7 @@ import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.log.BackupOrigin;
 import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.OutgoingBackup;
+import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.TimeUnit;
@@ -19,13 +20,15 @@ final class ThrottledBackup {
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final ReplicaCore core;
+    private final Clock clock;
     private final Supplier<RaftQueueException> closedException;
 
     /**
      * @param closedException supplies the exception to throw if the node closes during the backup
      */
-    ThrottledBackup(ReplicaCore core, Supplier<RaftQueueException> closedException) {
+    ThrottledBackup(ReplicaCore core, Clock clock, Supplier<RaftQueueException> closedException) {
         this.core = core;
+        this.clock = clock;
         this.closedException = closedException;
     }
 
@@ -54,10 +57,11 @@ final class ThrottledBackup {
 
     private byte[] next(OutgoingBackup backup) throws InterruptedException {
         long logEnd = core.log.lastIndex();
-        long startedAt = System.nanoTime();
+        long startedAt = clock.nanoTime();
         byte[] chunk = backup.next();
         if (core.log.lastIndex() != logEnd) {
-            TimeUnit.NANOSECONDS.sleep(Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (System.nanoTime() - startedAt)));
+            long now = clock.nanoTime();
+            clock.sleepUntil(now + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - startedAt)));
         }
         return chunk;
     }

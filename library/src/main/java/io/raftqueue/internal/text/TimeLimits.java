@@ -13,5 +13,11 @@ public final class TimeLimits {
     /** The maximum long-poll time of an HTTP request. */
     public static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
+    /** Longer than any member's heartbeat interval, so that the timeout can be changed on one node at a time. */
+    public static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(250);
+
+    /** An election starts after up to twice this time. After a minute, the silent connection is closed anyway. */
+    public static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(30);
+
     private TimeLimits() {}
 }

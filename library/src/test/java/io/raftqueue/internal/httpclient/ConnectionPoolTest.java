@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Tls;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.ClientTrust;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.simulation.FaultProxy;
@@ -43,7 +44,7 @@ class ConnectionPoolTest {
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(2);
     private final ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress());
     private final ConnectionPool pool =
-            new ConnectionPool(address("127.0.0.1:" + server.getLocalPort()), null, threads);
+            new ConnectionPool(address("127.0.0.1:" + server.getLocalPort()), null, Clock.SYSTEM, threads);
     private final ProxySelector defaultProxies = ProxySelector.getDefault();
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final List<String> hosts = new CopyOnWriteArrayList<>();
@@ -179,7 +180,8 @@ class ConnectionPoolTest {
 
     @Test
     void refusedConnectionIsNotSent() {
-        try (var unreachable = new ConnectionPool(address("127.0.0.1:" + FreePorts.one()), null, threads)) {
+        try (var unreachable =
+                new ConnectionPool(address("127.0.0.1:" + FreePorts.one()), null, Clock.SYSTEM, threads)) {
             assertThatThrownBy(() -> get(unreachable, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
                     .isInstanceOf(NotSentException.class);
         }
@@ -195,7 +197,7 @@ class ConnectionPoolTest {
         Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
         Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), threads)) {
+                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
             var unused = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -217,7 +219,7 @@ class ConnectionPoolTest {
         Path serverPem = authority.issue("127.0.0.1").writeTo(directory.resolve("server.pem"));
         Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
         try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
-                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), threads)) {
+                var secure = new ConnectionPool(pool.server(), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
             var read = threads.submit(() -> {
                 try (Socket client = server.accept()) {
                     var socket = (SSLSocket) tls.https().getSocketFactory().createSocket(client, null, false);
@@ -241,7 +243,7 @@ class ConnectionPoolTest {
     @Test
     void pathPrefixIsPrepended() throws IOException {
         respondWith(HELLO, true);
-        try (var prefixed = new ConnectionPool(address(pool.server() + "/queue/"), null, threads)) {
+        try (var prefixed = new ConnectionPool(address(pool.server() + "/queue/"), null, Clock.SYSTEM, threads)) {
             assertThat(get(prefixed, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
         }
         assertThat(requests).containsExactly("GET /queue/ HTTP/1.1");
@@ -252,7 +254,7 @@ class ConnectionPoolTest {
     void hostHeaderOmitsDefaultPort() throws IOException {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
         respondWith(HELLO, true);
-        try (var proxied = new ConnectionPool(address("http://queue.invalid"), null, threads)) {
+        try (var proxied = new ConnectionPool(address("http://queue.invalid"), null, Clock.SYSTEM, threads)) {
             assertThat(get(proxied, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("hello");
         }
         assertThat(hosts).containsExactly("queue.invalid");
@@ -271,8 +273,8 @@ class ConnectionPoolTest {
         ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
         respondWith("HTTP/1.1 403 No\r\nContent-Length: 2\r\n\r\nno", true);
         var behind = address("queue_1.invalid:3000/queue");
-        try (var plain = new ConnectionPool(behind, null, threads);
-                var secure = new ConnectionPool(behind, ClientTrust.of(null), threads)) {
+        try (var plain = new ConnectionPool(behind, null, Clock.SYSTEM, threads);
+                var secure = new ConnectionPool(behind, ClientTrust.of(null), Clock.SYSTEM, threads)) {
             assertThat(get(plain, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("no");
             assertThatThrownBy(() -> get(secure, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
                     .isInstanceOf(NotSentException.class)

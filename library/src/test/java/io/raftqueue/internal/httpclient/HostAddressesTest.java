@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
@@ -26,8 +27,8 @@ class HostAddressesTest {
     private final StubServer c = StubServer.responding("c");
     private final List<Integer> attempts = new CopyOnWriteArrayList<>();
     private volatile List<InetSocketAddress> records = List.of(a.socketAddress(), b.socketAddress());
-    private final ConnectionPool pool =
-            new ConnectionPool(ServerAddress.parse("queue.invalid:3000"), null, threads, (host, attempt) -> {
+    private final ConnectionPool pool = new ConnectionPool(
+            ServerAddress.parse("queue.invalid:3000"), null, Clock.SYSTEM, threads, (host, attempt) -> {
                 attempts.add(attempt);
                 return records;
             });

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
@@ -49,7 +50,7 @@ class RequestTimeoutTest {
     }
 
     private ConnectionPool pool(String address) {
-        return new ConnectionPool(ServerAddress.parse(address), null, timer);
+        return new ConnectionPool(ServerAddress.parse(address), null, Clock.SYSTEM, timer);
     }
 
     private static byte[] post(ConnectionPool pool, int bytes, int timeoutMillis, long waitMillis) throws IOException {

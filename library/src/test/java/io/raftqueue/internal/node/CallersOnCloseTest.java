@@ -10,6 +10,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,6 +168,7 @@ class CallersOnCloseTest extends SingleNodeTestBase {
         }));
         try (var node = ReplicatedNode.start(
                 options,
+                Clock.SYSTEM,
                 nodeOptions -> {
                     var failing = new InMemoryReplica(nodeOptions);
                     failing.fail(cause);

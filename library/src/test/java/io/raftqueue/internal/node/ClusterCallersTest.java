@@ -6,6 +6,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.replica.NodeReplicas;
+import io.raftqueue.internal.time.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ class ClusterCallersTest {
                 true,
                 false,
                 List.of());
-        return ReplicatedNode.start(options, ignored -> cluster.replica(member), 16 << 20);
+        return ReplicatedNode.start(options, Clock.SYSTEM, ignored -> cluster.replica(member), 16 << 20);
     }
 
     @ParameterizedTest

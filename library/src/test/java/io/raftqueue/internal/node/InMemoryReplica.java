@@ -26,6 +26,7 @@ import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.runtime.Replica;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -56,6 +57,7 @@ public class InMemoryReplica implements Replica {
     private record Held(Command command, CompletableFuture<Result> response, Consumer<Result> late) {}
 
     private final NodeOptions options;
+    private final Clock clock;
     private final ExecutorService engine;
     public final QueueState state = new QueueState();
     private final UUID incarnation = UUID.randomUUID();
@@ -124,7 +126,12 @@ public class InMemoryReplica implements Replica {
     volatile Thread thread;
 
     public InMemoryReplica(NodeOptions options) {
+        this(options, Clock.SYSTEM);
+    }
+
+    public InMemoryReplica(NodeOptions options, Clock clock) {
         this.options = options;
+        this.clock = clock;
         this.engine = Executors.newSingleThreadExecutor(task -> {
             thread = new Thread(task, "engine");
             thread.setDaemon(true);
@@ -202,6 +209,11 @@ public class InMemoryReplica implements Replica {
     @Override
     public String id() {
         return options.id();
+    }
+
+    @Override
+    public Clock clock() {
+        return clock;
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeListener;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -42,7 +43,7 @@ class ListenerRelayTest {
                 notified.complete(null);
             }
         };
-        var relay = new ListenerRelay(List.of(blocking, throwing, good), Thread::new, cause -> {});
+        var relay = new ListenerRelay(List.of(blocking, throwing, good), Thread::new, Clock.SYSTEM, cause -> {});
         try {
             relay.queuesChanged();
             notified.get(60, TimeUnit.SECONDS);
@@ -84,7 +85,7 @@ class ListenerRelayTest {
                 notified.complete(null);
             }
         };
-        var relay = new ListenerRelay(List.of(slow), Thread::new, cause -> {});
+        var relay = new ListenerRelay(List.of(slow), Thread::new, Clock.SYSTEM, cause -> {});
         try {
             relay.leaderChanged("node01", 7);
             for (int i = 0; i < 1_000; i++) {
@@ -124,6 +125,7 @@ class ListenerRelayTest {
                     thread.setDaemon(true);
                     return thread;
                 },
+                Clock.SYSTEM,
                 cause -> {});
         try {
             int before = threads.get();

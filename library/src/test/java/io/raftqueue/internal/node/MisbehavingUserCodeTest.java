@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.ThreadPoolExecutor;
 import io.raftqueue.CodecException;
 import io.raftqueue.Delivery;
 import io.raftqueue.MessageState;
@@ -22,6 +23,7 @@ import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
+import io.raftqueue.internal.time.Clock;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
@@ -190,6 +192,7 @@ class MisbehavingUserCodeTest {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         assertThatThrownBy(() -> ReplicatedNode.start(
                         options,
+                        Clock.SYSTEM,
                         ignored -> {
                             throw new NoClassDefFoundError("org/jgroups/JChannel");
                         },
@@ -469,8 +472,8 @@ class MisbehavingUserCodeTest {
     /** Every callback needs the timer, and there may be no memory for its thread later. */
     @Test
     void timerThreadStartsEagerly() {
-        try (var threads = new NodeThreads("thrifty")) {
-            assertThat(threads.timer.getPoolSize()).isEqualTo(1);
+        try (var threads = new NodeThreads("thrifty", Clock.SYSTEM)) {
+            assertThat(((ThreadPoolExecutor) threads.timer).getPoolSize()).isEqualTo(1);
         }
     }
 

@@ -9,6 +9,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.ReverseProxy;
 import java.nio.file.Path;
@@ -79,6 +80,7 @@ public final class SingleNodeFixture implements AutoCloseable {
         var opened = new InMemoryReplica[1];
         node = ReplicatedNode.start(
                 options(maxMessageBytes, listeners),
+                Clock.SYSTEM,
                 nodeOptions -> opened[0] = new InMemoryReplica(nodeOptions),
                 memory);
         replica = opened[0];

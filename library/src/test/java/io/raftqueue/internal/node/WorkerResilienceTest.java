@@ -53,7 +53,8 @@ class WorkerResilienceTest {
     private volatile Function<Command, @Nullable RuntimeException> gate = command -> null;
 
     private final Backend replica = new Backend(SingleNodeFixture.options(1_000));
-    private final ReplicatedNode node = ReplicatedNode.withBackend(replica.options(), options -> replica);
+    private final ReplicatedNode node =
+            ReplicatedNode.withBackend(replica.options(), replica.clock(), options -> replica);
     private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final CountDownLatch proceed = new CountDownLatch(1);

@@ -9,6 +9,7 @@ import io.raftqueue.internal.consensus.RaftMessage.Heartbeat;
 import io.raftqueue.internal.net.PeerMessage.Presence;
 import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -22,8 +23,8 @@ class ClusterEventLogTest {
     private final ReplicaCore core = node.start(new Begin.Join("app1:3001"));
     private final PublishedStatus published = new PublishedStatus(new CoreStatusSource(core));
     private @Nullable String connectionProblem;
-    private final ClusterEventLog log = new ClusterEventLog(
-            "node02", published::status, address -> connectionProblem, status -> {}, () -> node.now);
+    private final ClusterEventLog log =
+            new ClusterEventLog("node02", published::status, address -> connectionProblem, status -> {}, Clock.SYSTEM);
 
     @AfterEach
     void close() {
@@ -38,7 +39,7 @@ class ClusterEventLogTest {
                 node.receiveFromLeader(core, new Heartbeat(1, node.now, 2, 0));
             }
             published.publish(node.now, true);
-            log.check();
+            log.check(node.now);
         }
     }
 
@@ -84,17 +85,17 @@ class ClusterEventLogTest {
                 () -> (checks.getAndIncrement() < 100 && checks.get() % 2 == 1 ? published : other).status(),
                 address -> null,
                 status -> {},
-                () -> node.now)) {
+                Clock.SYSTEM)) {
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
                 core.sampleClocks();
-                both.check();
+                both.check(node.now);
             }
             assertThat(lines.drain()).singleElement().asString().contains("app1:3001");
             for (int i = 0; i < 100; i++) {
                 node.now += 500_000_000;
                 core.sampleClocks();
-                both.check();
+                both.check(node.now);
             }
             assertThat(lines.drain()).singleElement().asString().contains("app2:3001");
         }
@@ -147,7 +148,7 @@ class ClusterEventLogTest {
                 },
                 address -> connectionProblem,
                 status -> {},
-                System::nanoTime);
+                Clock.SYSTEM);
         failingOnce.start();
         try {
             await().until(() -> checks.get() > 1);

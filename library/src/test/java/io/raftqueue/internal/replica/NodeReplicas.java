@@ -14,6 +14,7 @@ import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -109,6 +110,11 @@ public final class NodeReplicas implements AutoCloseable {
         SimulatedReplica(SimulatedMember member) {
             this.member = member;
             member.arrivals = queue -> arrivals.forEach(listener -> listener.accept(queue));
+        }
+
+        @Override
+        public Clock clock() {
+            return Clock.SYSTEM;
         }
 
         private long simulatedTimeout(long nanos) {

@@ -13,6 +13,7 @@ import io.raftqueue.internal.httpclient.ErrorResponses;
 import io.raftqueue.internal.httpclient.HttpRequest;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.time.Clock;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -208,7 +209,7 @@ public final class NodeClient {
             headers.addAll(List.of("Authorization", "Bearer " + bearer));
         }
         try {
-            return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, TIMER))
+            return pools.computeIfAbsent(node, server -> new ConnectionPool(server, tls, Clock.SYSTEM, TIMER))
                     .sendWithin(new HttpRequest(method, path, headers, body), requestTimeout.toMillis());
         } catch (IOException e) {
             if (Thread.interrupted()) {

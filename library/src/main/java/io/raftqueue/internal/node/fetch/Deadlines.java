@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.fetch;
 
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -7,7 +8,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,7 @@ final class Deadlines {
             : Long.signum(one.timerDeadline - other.timerDeadline);
 
     private final ScheduledExecutorService timer;
-    private final LongSupplier clock;
+    private final Clock clock;
     private final Runnable onTimeout;
     private final TreeSet<Caller<?>> callers = new TreeSet<>(EARLIEST_FIRST);
     private @Nullable Future<?> timerTask;
@@ -38,7 +38,7 @@ final class Deadlines {
     /**
      * @param onTimeout runs without locks when a deadline may have passed, and must call {@link #pollExpired}
      */
-    Deadlines(ScheduledExecutorService timer, LongSupplier clock, Runnable onTimeout) {
+    Deadlines(ScheduledExecutorService timer, Clock clock, Runnable onTimeout) {
         this.timer = timer;
         this.clock = clock;
         this.onTimeout = onTimeout;
@@ -103,7 +103,7 @@ final class Deadlines {
         if (timerTask == null || when - nextWakeup < 0) {
             stop();
             nextWakeup = when;
-            timerTask = timer.schedule(onTimeout, when - clock.getAsLong(), TimeUnit.NANOSECONDS);
+            timerTask = timer.schedule(onTimeout, when - clock.nanoTime(), TimeUnit.NANOSECONDS);
         }
     }
 

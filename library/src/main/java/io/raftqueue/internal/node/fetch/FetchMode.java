@@ -58,7 +58,7 @@ public record FetchMode(
         if (!backend.acceptsOptionalParts()) {
             return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret);
         }
-        long epochMillis = recordsTime ? System.currentTimeMillis() : 0;
+        long epochMillis = recordsTime ? backend.clock().currentTimeMillis() : 0;
         return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret, consumer, max > 1, epochMillis);
     }
 

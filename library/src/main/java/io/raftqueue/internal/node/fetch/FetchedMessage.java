@@ -32,7 +32,7 @@ public record FetchedMessage(
      *
      * @param entry identifies the delivery; see {@link io.raftqueue.internal.queue.DeliveryCommand.Delivery}
      * @param nanos the full lease duration
-     * @param endsNanos the {@link System#nanoTime()} until which the lease is guaranteed to last
+     * @param endsNanos the time until which the lease is guaranteed to last
      * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}
      */
     public record Lease(int deliveryCount, long entry, long nanos, long endsNanos, long firstDeliveredAtMillis) {}

@@ -3,6 +3,7 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.QueueBackend;
+import io.raftqueue.internal.time.Clock;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentNavigableMap;
@@ -10,10 +11,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +38,7 @@ public final class LocalConsumers {
     /** Threads that read taken messages and never run users' code. */
     final Executor readers;
 
-    final LongSupplier clock;
+    final Clock clock;
     final FetchedBytes memory;
     final Returns returns;
     final int maxMessageBytes;
@@ -56,19 +55,17 @@ public final class LocalConsumers {
     /** Stopped when callers are rejected, also in new wait queues; closed when the backend no longer responds. */
     final Lifecycle lifecycle = new Lifecycle();
 
-    /** @param clock {@link System#nanoTime()}, except in tests */
     public LocalConsumers(
             QueueBackend backend,
             ScheduledExecutorService timer,
             Executor readers,
-            LongSupplier clock,
             int maxMessageBytes,
             FetchedBytes memory) {
         this.backend = backend;
         this.client = backend instanceof ClientBackend remote ? remote : null;
         this.timer = timer;
         this.readers = readers;
-        this.clock = clock;
+        this.clock = backend.clock();
         this.maxMessageBytes = maxMessageBytes;
         this.memory = memory;
         this.returns = new Returns(backend, timer, lifecycle);
@@ -179,7 +176,7 @@ public final class LocalConsumers {
         long deadline = backend.beginShutdown();
         await(HANDOVER_TIMEOUT_NANOS, this::isIdle);
         waitQueues.values().forEach(callers -> callers.recall(reason));
-        await(deadline - System.nanoTime(), this::isIdle);
+        await(deadline - clock.nanoTime(), this::isIdle);
         List<String> unresolved = waitQueues.values().stream()
                 .filter(WaitingCallers::isTaking)
                 .map(WaitingCallers::queue)
@@ -198,10 +195,10 @@ public final class LocalConsumers {
     }
 
     private void await(long nanos, BooleanSupplier condition) {
-        long start = System.nanoTime();
+        long start = clock.nanoTime();
         boolean interrupted = false;
-        while (!condition.getAsBoolean() && System.nanoTime() - start < nanos) {
-            LockSupport.parkNanos(this, POLL_INTERVAL_NANOS);
+        while (!condition.getAsBoolean() && clock.nanoTime() - start < nanos) {
+            clock.parkUntil(clock.nanoTime() + POLL_INTERVAL_NANOS);
             interrupted |= Thread.interrupted();
         }
         if (interrupted) {

@@ -85,7 +85,7 @@ final class Returns {
         }
         var resolved = new AtomicBoolean();
         CompletableFuture<Result> result = Calls.start(() ->
-                backend.submit(command, System.nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
+                backend.submit(command, backend.clock().nanoTime() + NO_DEADLINE_NANOS, (@Nullable Result late) -> {
                     if (resolved.compareAndSet(false, true)) {
                         onResult(messages, done, late);
                     }

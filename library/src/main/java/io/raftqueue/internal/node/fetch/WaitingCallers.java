@@ -109,7 +109,7 @@ final class WaitingCallers {
         } else {
             caller.onWithdraw = () -> leave(caller);
             waitQueue.add(caller);
-            deadlines.start(caller, waitNanos, consumers.clock.getAsLong());
+            deadlines.start(caller, waitNanos, consumers.clock.nanoTime());
             uncovered(caller, outside);
         }
     }
@@ -234,7 +234,7 @@ final class WaitingCallers {
         var callers = new ArrayList<Caller<?>>(1);
         long wanted = 0;
         long deadline = 0;
-        long now = consumers.clock.getAsLong();
+        long now = consumers.clock.nanoTime();
         long max = Math.min(available, FetchCommands.MAX_MESSAGES);
         for (Caller<?> next = waitQueue.firstUncovered; next != null && wanted < max; next = next.next) {
             long until = next.waiting ? now + next.timeoutNanos : next.deadline;
@@ -259,7 +259,7 @@ final class WaitingCallers {
             return;
         }
         for (Caller<?> next = waitQueue.firstUncovered; next != null && next.waiting; next = waitQueue.firstUncovered) {
-            long now = consumers.clock.getAsLong();
+            long now = consumers.clock.nanoTime();
             var fetch = new Fetch(List.of(next), waitQueue.lastSequence, now, now + next.timeoutNanos);
             if (!commands.submitWaiting(
                     fetch, Math.min(next.max, FetchCommands.MAX_MESSAGES), next.deadline - now, this)) {
@@ -541,7 +541,7 @@ final class WaitingCallers {
     }
 
     private synchronized void onTimeout(List<Runnable> outside) {
-        long now = consumers.clock.getAsLong();
+        long now = consumers.clock.nanoTime();
         for (Caller<?> caller : deadlines.pollExpired(now)) {
             if (caller.waiting) {
                 endWait(caller, now, outside);
@@ -579,7 +579,7 @@ final class WaitingCallers {
 
     private synchronized void onStop(
             Predicate<Caller<?>> filter, Supplier<RuntimeException> reason, List<Runnable> outside) {
-        long now = consumers.clock.getAsLong();
+        long now = consumers.clock.nanoTime();
         Caller<?> next = waitQueue.first;
         while (next != null) {
             Caller<?> caller = next;

@@ -9,6 +9,7 @@ import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -28,6 +29,7 @@ final class HandlerFailures {
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final WorkSource<?> queue;
+    private final Clock clock;
     private final @Nullable Consumer<HandlerFailure> listener;
     private final @Nullable Backoff backoff;
     private final LimitedWarnings brokenBackoffs = new LimitedWarnings(1, LOG::warn);
@@ -41,8 +43,9 @@ final class HandlerFailures {
     @GuardedBy("this")
     private long suppressed;
 
-    HandlerFailures(WorkSource<?> queue, WorkerOptions options) {
+    HandlerFailures(WorkSource<?> queue, WorkerOptions options, Clock clock) {
         this.queue = queue;
+        this.clock = clock;
         this.listener = options.onFailure();
         this.backoff = options.backoff();
     }
@@ -62,7 +65,7 @@ final class HandlerFailures {
             brokenBackoffs.add(
                     "the backoff for " + first + " failed, so that of the queue applies: "
                             + Causes.textOf(e, e::toString),
-                    System.nanoTime());
+                    clock.nanoTime());
             return null;
         }
     }
@@ -107,7 +110,7 @@ final class HandlerFailures {
         long others = 0;
         boolean traced;
         synchronized (this) {
-            long now = System.nanoTime();
+            long now = clock.nanoTime();
             if (traces == 0 || now - windowStart >= MINUTE_NANOS) {
                 windowStart = now;
                 traces = 0;

@@ -17,6 +17,7 @@ import io.raftqueue.internal.node.worker.Settlements.Command;
 import io.raftqueue.internal.node.worker.WorkerMachine.Outcome;
 import io.raftqueue.internal.text.Causes;
 import io.raftqueue.internal.text.TimeText;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -52,6 +53,7 @@ final class HandlingWorker<T> implements Worker {
     private final WorkerOptions options;
     private final Work<T> work;
     private final Workers workers;
+    private final Clock clock;
     private final String threadPrefix;
     private final HandlerFailures failures;
     private final LimitedWarnings threadWarnings = new LimitedWarnings(1, LOG::warn);
@@ -84,8 +86,9 @@ final class HandlingWorker<T> implements Worker {
         this.options = options;
         this.work = work;
         this.workers = workers;
+        this.clock = workers.clock;
         this.threadPrefix = "raftqueue-" + workers.nodeId + "-" + queue.name() + "-handler-";
-        this.failures = new HandlerFailures(queue, options);
+        this.failures = new HandlerFailures(queue, options, clock);
         this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos());
     }
 
@@ -106,7 +109,7 @@ final class HandlingWorker<T> implements Worker {
         R result;
         List<Effect<LeasedDelivery<T>>> effects;
         synchronized (lock) {
-            result = event.apply(machine, System.nanoTime());
+            result = event.apply(machine, clock.nanoTime());
             effects = machine.takeEffects();
             if (machine.isClosed()) {
                 lock.notifyAll();
@@ -142,7 +145,7 @@ final class HandlingWorker<T> implements Worker {
         } else if (effect instanceof Effect.Cancel<LeasedDelivery<T>> cancel) {
             cancel(cancel.request());
         } else if (effect instanceof Effect.Extend<LeasedDelivery<T>> extend) {
-            long submittedAt = System.nanoTime();
+            long submittedAt = clock.nanoTime();
             Calls.whenDone(
                     Calls.start(() -> queue.extend(extend.messages(), extend.nanos())),
                     (done, failure) -> report((machine, now) -> machine.extended(failure == null, submittedAt, now)));
@@ -219,7 +222,7 @@ final class HandlingWorker<T> implements Worker {
             refusalWarnings.add(
                     "the worker of queue " + queue.name() + " cannot receive messages, and will retry: "
                             + cause.getMessage(),
-                    System.nanoTime());
+                    clock.nanoTime());
         } else if (!(cause instanceof CancellationException)) {
             LOG.debug("the worker of queue {} received no messages", queue.name(), cause);
         }
@@ -250,7 +253,7 @@ final class HandlingWorker<T> implements Worker {
     private void logStale(LeasedDelivery<T> message, Command<LeasedDelivery<T>> command) {
         if (command.settlement.kind() == Settlement.Kind.ACK) {
             String reason = queue.stale(message.id()).getMessage();
-            staleWarnings.add(message + " was handled, and may be handled again: " + reason, System.nanoTime());
+            staleWarnings.add(message + " was handled, and may be handled again: " + reason, clock.nanoTime());
         } else {
             LOG.debug("{} was already settled or redelivered", message);
         }
@@ -343,7 +346,7 @@ final class HandlingWorker<T> implements Worker {
                         + ": its messages are released, and it will retry; give it an executor with " + concurrency()
                         + " free threads or more, or lower its concurrency: "
                         + reason,
-                System.nanoTime());
+                clock.nanoTime());
     }
 
     /**
@@ -546,7 +549,7 @@ final class HandlingWorker<T> implements Worker {
 
     private long nanosSinceStop() {
         synchronized (lock) {
-            return System.nanoTime() - stoppedAt;
+            return clock.nanoTime() - stoppedAt;
         }
     }
 
@@ -578,11 +581,9 @@ final class HandlingWorker<T> implements Worker {
         boolean interrupted = false;
         long timeout = Calls.nanos(options.drain());
         synchronized (lock) {
-            for (long elapsed = System.nanoTime() - stoppedAt;
-                    elapsed < timeout && !machine.isQuiescent(exempt);
-                    elapsed = System.nanoTime() - stoppedAt) {
+            while (clock.nanoTime() - stoppedAt < timeout && !machine.isQuiescent(exempt)) {
                 try {
-                    TimeUnit.NANOSECONDS.timedWait(lock, timeout - elapsed);
+                    clock.waitUntil(lock, stoppedAt + timeout);
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }

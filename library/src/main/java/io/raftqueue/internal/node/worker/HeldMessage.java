@@ -18,7 +18,7 @@ public interface HeldMessage {
     /** The full length of its lease. */
     long leaseNanos();
 
-    /** The time until which its lease is guaranteed to last, on the scale of {@link System#nanoTime()}. */
+    /** The time until which its lease is guaranteed to last, on the node's clock. */
     long leaseDeadline();
 
     /** Whether a settlement was submitted for it. */

@@ -3,6 +3,7 @@ package io.raftqueue.internal.node.worker;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ public final class Workers {
     private static final long MAX_PREFETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
 
     final String nodeId;
+    final Clock clock;
     final ScheduledExecutorService timer;
     final Executor callbacks;
     final Runnable closeNode;
@@ -38,8 +40,9 @@ public final class Workers {
      * @param callbacks threads that may run user code
      * @param closeNode runs when the JVM shuts down during {@link Worker#join}
      */
-    public Workers(String nodeId, ScheduledExecutorService timer, Executor callbacks, Runnable closeNode) {
+    public Workers(String nodeId, Clock clock, ScheduledExecutorService timer, Executor callbacks, Runnable closeNode) {
         this.nodeId = nodeId;
+        this.clock = clock;
         this.timer = timer;
         this.callbacks = callbacks;
         this.closeNode = closeNode;

@@ -32,19 +32,13 @@ final class CommandCall extends OpenCall<Result> {
     long request;
     int position;
 
-    CommandCall(Command command, long responseBytes, Consumer<@Nullable Result> late, long deadline) {
-        this(command, CommandCodec.encodedSize(command), responseBytes, late, deadline);
+    CommandCall(Command command, long responseBytes, Consumer<@Nullable Result> late, long deadline, long now) {
+        this(command, CommandCodec.encodedSize(command), responseBytes, late, deadline, now);
     }
 
-    private CommandCall(Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline) {
-        super(
-                new CompletableFuture<>(),
-                late,
-                size,
-                command.bodies() > 0 ? size : 0,
-                true,
-                deadline,
-                System.nanoTime());
+    private CommandCall(
+            Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline, long now) {
+        super(new CompletableFuture<>(), late, size, command.bodies() > 0 ? size : 0, true, deadline, now);
         this.command = command;
         this.responseBytes = responseBytes;
     }

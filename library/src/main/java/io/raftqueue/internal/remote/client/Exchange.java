@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.concurrent.TimeUnit;
+import io.raftqueue.internal.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /** The state of one request across its attempts. One thread sends it; any thread may abort it. */
@@ -11,7 +11,8 @@ final class Exchange {
     /** The cluster that the request is for, or null if it may go to whichever cluster the client uses. */
     final ClusterBinding.@Nullable Epoch epoch;
 
-    final long startedAt = System.nanoTime();
+    final long startedAt;
+    private final Clock clock;
 
     /** The server of the latest attempt. Set it to choose the server of the first. */
     volatile int server = ANY_SERVER;
@@ -37,8 +38,10 @@ final class Exchange {
     @GuardedBy("this")
     private boolean interrupted;
 
-    Exchange(ClusterBinding.@Nullable Epoch epoch) {
+    Exchange(ClusterBinding.@Nullable Epoch epoch, Clock clock) {
         this.epoch = epoch;
+        this.clock = clock;
+        this.startedAt = clock.nanoTime();
     }
 
     /** Ends the attempt in progress, and prevents further ones. */
@@ -76,10 +79,10 @@ final class Exchange {
 
     /** Waits for the given time, or until the exchange is aborted or the client is closed. */
     synchronized void backOff(long nanos) {
-        long end = System.nanoTime() + nanos;
+        long end = clock.nanoTime() + nanos;
         try {
-            for (long remaining = nanos; remaining > 0 && !aborted; remaining = end - System.nanoTime()) {
-                TimeUnit.NANOSECONDS.timedWait(this, remaining);
+            while (end - clock.nanoTime() > 0 && !aborted) {
+                clock.waitUntil(this, end);
             }
         } catch (InterruptedException closing) {
             // Only closing the client interrupts this wait, and the caller checks for that next.

@@ -47,18 +47,20 @@ final class Lane {
     private boolean failing;
 
     private int consecutiveRollbacks;
-    private long retryAt = System.nanoTime();
+    private long retryAt;
     private long lastSentAt;
 
     /** The number of calls to wait for, until {@link #lingerDeadline}. */
     private int expected = 1;
 
-    private long lingerDeadline = System.nanoTime();
+    private long lingerDeadline;
 
     Lane(Servers servers, Condition ready, Condition progress) {
         this.servers = servers;
         this.ready = ready;
         this.progress = progress;
+        this.retryAt = servers.clock.nanoTime();
+        this.lingerDeadline = retryAt;
     }
 
     /** The calls up to this sequence number have been applied, or never will be. */
@@ -186,7 +188,8 @@ final class Lane {
             return null;
         } else if (previous == null && (unfenced != null || !(legacy || session.isOpen(epoch.number())))) {
             session.nextRequest(epoch.number());
-            next = LaneRequest.fence(epoch, session, (unfenced == null ? waiting.element() : unfenced).command);
+            next = LaneRequest.fence(
+                    servers.clock, epoch, session, (unfenced == null ? waiting.element() : unfenced).command);
         } else {
             CommandCall first = waiting.element();
             boolean resumes = session.hasNumbered(first, epoch.number()) && !(legacy && first.position > 0);
@@ -197,7 +200,7 @@ final class Lane {
             if (calls.isEmpty()) {
                 return null;
             }
-            next = LaneRequest.of(epoch, session, calls, previous);
+            next = LaneRequest.of(servers.clock, epoch, session, calls, previous);
         }
         next.exchange.server = previous == null ? servers.current() : previous.exchange.server;
         inFlight.add(next);

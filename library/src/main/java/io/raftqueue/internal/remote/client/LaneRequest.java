@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,12 +52,13 @@ final class LaneRequest {
     Stage stage = Stage.FIRST_ATTEMPT;
 
     private LaneRequest(
+            Clock clock,
             ClusterBinding.Epoch epoch,
             LaneSession numbers,
             List<CommandCall> calls,
             @Nullable Command fenceFor,
             int after) {
-        this.exchange = new Exchange(epoch);
+        this.exchange = new Exchange(epoch, clock);
         this.epoch = epoch.number();
         this.session = numbers.id();
         this.request = numbers.request();
@@ -73,13 +75,22 @@ final class LaneRequest {
 
     /** @param previous the request in flight before it, if any */
     static LaneRequest of(
-            ClusterBinding.Epoch epoch, LaneSession numbers, List<CommandCall> calls, @Nullable LaneRequest previous) {
+            Clock clock,
+            ClusterBinding.Epoch epoch,
+            LaneSession numbers,
+            List<CommandCall> calls,
+            @Nullable LaneRequest previous) {
         return new LaneRequest(
-                epoch, numbers, calls, null, previous == null ? 0 : previous.firstPosition + previous.calls.size());
+                clock,
+                epoch,
+                numbers,
+                calls,
+                null,
+                previous == null ? 0 : previous.firstPosition + previous.calls.size());
     }
 
-    static LaneRequest fence(ClusterBinding.Epoch epoch, LaneSession numbers, Command fenceFor) {
-        return new LaneRequest(epoch, numbers, List.of(), fenceFor, 0);
+    static LaneRequest fence(Clock clock, ClusterBinding.Epoch epoch, LaneSession numbers, Command fenceFor) {
+        return new LaneRequest(clock, epoch, numbers, List.of(), fenceFor, 0);
     }
 
     /** Builds the next attempt. A retry starts only after the previous request has ended. */

@@ -23,7 +23,7 @@ final class QueueStatsCache {
     private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /**
-     * @param requestedAt the {@link System#nanoTime()} of the request
+     * @param requestedAt the time of the request
      */
     private record CachedStats(@Nullable ReplicatedQueueStats stats, long requestedAt) {}
 

@@ -117,7 +117,7 @@ final class QueueWatcher {
         while (!pending.isEmpty() && queues.size() < maxQueues) {
             queues.add(pending.remove());
         }
-        var poll = new Poll(new Exchange(null), queues);
+        var poll = new Poll(new Exchange(null, servers.clock), queues);
         polls.add(poll);
         return poll;
     }

@@ -77,7 +77,7 @@ final class ReadBarrierBatcher {
             }
         }
         var unused = servers.sendAsync(
-                        new Exchange(null),
+                        new Exchange(null, servers.clock),
                         new ClientRequest.GetStats(List.copyOf(positions.keySet())),
                         () -> !batch.stream().allMatch(each -> each.call.isDone()))
                 .whenComplete((reply, failure) -> {

@@ -25,6 +25,7 @@ import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -67,7 +67,8 @@ public final class RemoteReplica implements ClientBackend {
     private final String name;
     private final Duration deadline;
     private final HeapShare heap = HeapBudget.ofThisProcess().share();
-    private final ScheduledThreadPoolExecutor timer;
+    private final Clock clock;
+    private final ScheduledExecutorService timer;
     private final OpenCalls calls;
     private final Lifecycle lifecycle = new Lifecycle();
     private final ClientThreads threads;
@@ -94,8 +95,8 @@ public final class RemoteReplica implements ClientBackend {
 
     private volatile long secret;
     private volatile String serverStatus = "";
-    private volatile long healthCheckedAt = System.nanoTime() - MIN_HEALTH_CHECK_INTERVAL_NANOS;
-    private volatile long healthWantedUntil = System.nanoTime();
+    private volatile long healthCheckedAt;
+    private volatile long healthWantedUntil;
     private volatile @Nullable Long shutdownDeadline;
 
     /**
@@ -111,16 +112,17 @@ public final class RemoteReplica implements ClientBackend {
             Duration deadline,
             List<ServerAddress> servers,
             @Nullable Supplier<SSLContext> tls,
-            Supplier<@Nullable String> token) {
+            Supplier<@Nullable String> token,
+            Clock clock) {
         this.name = name;
         this.deadline = deadline;
-        // Discards tasks after shutdown, because nothing waits for them.
-        this.timer = new ScheduledThreadPoolExecutor(
-                1, DaemonThreads.named("raftqueue-" + name + "-deadlines"), new ThreadPoolExecutor.DiscardPolicy());
-        timer.setRemoveOnCancelPolicy(true);
+        this.clock = clock;
+        this.healthWantedUntil = clock.nanoTime();
+        this.healthCheckedAt = healthWantedUntil - MIN_HEALTH_CHECK_INTERVAL_NANOS;
+        this.timer = clock.newScheduler(DaemonThreads.named("raftqueue-" + name + "-deadlines"));
         this.calls = new OpenCalls(name, heap);
         this.threads = new ClientThreads("raftqueue-" + name + "-http");
-        this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, timer);
+        this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, clock, timer);
         this.requests = new RequestSender(this.servers, lifecycle, threads, this::onFetchResponse);
         this.readBarriers = new ReadBarrierBatcher(this.servers, this::onResponse);
         this.waitingLeases = new WaitingLeases(this.servers, lifecycle, threads, timer, queues, this::onFetchResponse);
@@ -141,7 +143,7 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     private void tick() {
-        calls.tick(System.nanoTime(), this::describeState);
+        calls.tick(clock.nanoTime(), this::describeState);
         if (requests.tick()) {
             checkHealth(); // tells a request that cannot pass from an outage
         }
@@ -150,14 +152,14 @@ public final class RemoteReplica implements ClientBackend {
     private void probe() {
         watcher.queues().forEach(this::refresh);
         waitingLeases.queues().forEach(this::refresh);
-        if (System.nanoTime() - healthWantedUntil < 0) {
+        if (clock.nanoTime() - healthWantedUntil < 0) {
             checkHealth();
         }
     }
 
     /** Contacts a server in the background, unless the client knows from recent requests that it is healthy. */
     private void checkHealth() {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         boolean known = servers.lastError().isEmpty() && now - servers.respondedAt() < MIN_HEALTH_CHECK_INTERVAL_NANOS;
         if (!known && now - healthCheckedAt >= MIN_HEALTH_CHECK_INTERVAL_NANOS && !checkingHealth.getAndSet(true)) {
             healthCheckedAt = now;
@@ -200,6 +202,11 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     @Override
+    public Clock clock() {
+        return clock;
+    }
+
+    @Override
     public CompletableFuture<Result> submit(Command command, long deadlineNanos, Consumer<@Nullable Result> late) {
         command.checkNames();
         // An older server would reject the whole request, with the other commands in it. Newer ones decide per command.
@@ -207,7 +214,8 @@ public final class RemoteReplica implements ClientBackend {
             refresh(command.queue()); // finds out whether it has been upgraded
             return CompletableFuture.failedFuture(RequestSender.needsUpgrade(describeState()));
         }
-        var call = new CommandCall(command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos);
+        var call = new CommandCall(
+                command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos, clock.nanoTime());
         if (calls.admit(call)) {
             if (!requests.add(call)) {
                 call.reject(closedException());
@@ -257,7 +265,7 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     private CompletableFuture<Void> requestStats(@Nullable String queue, long deadlineNanos) {
-        OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime());
+        OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, clock.nanoTime());
         if (lifecycle.isStopped()) {
             call.fail(closedException());
         } else if (calls.admit(call)) {
@@ -273,7 +281,7 @@ public final class RemoteReplica implements ClientBackend {
     private void refresh(String queue) {
         if (!lifecycle.isStopped() && refreshing.add(queue)) {
             timer.execute(() -> {
-                var unused = requestStats(queue, System.nanoTime() + deadline.toNanos())
+                var unused = requestStats(queue, clock.nanoTime() + deadline.toNanos())
                         .whenComplete((done, failure) -> refreshing.remove(queue));
             });
         }
@@ -281,7 +289,7 @@ public final class RemoteReplica implements ClientBackend {
 
     @Override
     public @Nullable ReplicatedQueueStats queueStats(String queue) {
-        if (queues.isOlder(queue, System.nanoTime() - MAX_STATS_AGE_NANOS)) {
+        if (queues.isOlder(queue, clock.nanoTime() - MAX_STATS_AGE_NANOS)) {
             refresh(queue);
         }
         return queues.stats(queue);
@@ -302,9 +310,9 @@ public final class RemoteReplica implements ClientBackend {
 
     /** Sends a read-only request. */
     private CompletableFuture<ServerReply> sendReadOnly(ClientRequest request, long nanos) {
-        long end = System.nanoTime() + nanos;
+        long end = clock.nanoTime() + nanos;
         CompletableFuture<ServerReply> response = servers.sendAsync(
-                new Exchange(null), request, () -> !lifecycle.isStopped() && System.nanoTime() - end < 0);
+                new Exchange(null, clock), request, () -> !lifecycle.isStopped() && clock.nanoTime() - end < 0);
         // An attempt on an unresponsive server may take far longer.
         Future<?> late = timer.schedule(
                 () -> response.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
@@ -417,7 +425,7 @@ public final class RemoteReplica implements ClientBackend {
 
     @Override
     public List<String> notReady() {
-        healthWantedUntil = System.nanoTime() + HEALTH_CHECKS_NANOS;
+        healthWantedUntil = clock.nanoTime() + HEALTH_CHECKS_NANOS;
         checkHealth();
         String lastError = servers.lastError();
         return lastError.isEmpty() ? List.of() : List.of(lastError);
@@ -438,7 +446,7 @@ public final class RemoteReplica implements ClientBackend {
     @Override
     public long beginShutdown() {
         Long begun = shutdownDeadline;
-        long end = begun == null ? System.nanoTime() + SHUTDOWN_TIMEOUT_NANOS : begun;
+        long end = begun == null ? clock.nanoTime() + SHUTDOWN_TIMEOUT_NANOS : begun;
         shutdownDeadline = end;
         return end;
     }

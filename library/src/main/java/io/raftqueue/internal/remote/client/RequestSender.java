@@ -9,6 +9,7 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -33,6 +34,7 @@ final class RequestSender {
     private static final Logger LOG = LoggerFactory.getLogger(RequestSender.class);
 
     private final Servers servers;
+    private final Clock clock;
     private final Lifecycle lifecycle;
     private final Executor threads;
     private final Consumer<ServerReply> onResponse;
@@ -52,6 +54,7 @@ final class RequestSender {
      */
     RequestSender(Servers servers, Lifecycle lifecycle, Executor threads, Consumer<ServerReply> onResponse) {
         this.servers = servers;
+        this.clock = servers.clock;
         this.lifecycle = lifecycle;
         this.threads = threads;
         this.onResponse = onResponse;
@@ -78,7 +81,7 @@ final class RequestSender {
                 return false;
             }
             call.enqueue();
-            long now = System.nanoTime();
+            long now = clock.nanoTime();
             Lane lane = order.assign(call, now);
             if (call.dependencies != null) {
                 wakeAll(now);
@@ -110,7 +113,7 @@ final class RequestSender {
                     oldest.exchange.abort();
                 }
             }
-            wakeAll(System.nanoTime());
+            wakeAll(clock.nanoTime());
         } finally {
             lock.unlock();
         }
@@ -180,7 +183,7 @@ final class RequestSender {
             lock.lock();
             try {
                 lane.senders--;
-                wake(lane, System.nanoTime());
+                wake(lane, clock.nanoTime());
             } finally {
                 lock.unlock();
             }
@@ -196,7 +199,7 @@ final class RequestSender {
                 if (rejectUnsupported(lane)) {
                     continue;
                 }
-                long now = System.nanoTime();
+                long now = clock.nanoTime();
                 long nanos = nanosUntilReady(lane, now);
                 LaneRequest request = nanos == 0 ? lane.start(order, now) : null;
                 if (request != null) {
@@ -208,7 +211,7 @@ final class RequestSender {
                         break;
                     }
                 }
-                long unused = lane.ready.awaitNanos(nanos);
+                clock.awaitUntil(lane.ready, now + nanos);
             }
             return null;
         } catch (InterruptedException closing) {
@@ -222,7 +225,7 @@ final class RequestSender {
     @GuardedBy("lock")
     private void discardDone(Lane lane) {
         for (CommandCall call = lane.pollDone(order); call != null; call = lane.pollDone(order)) {
-            wakeAll(System.nanoTime());
+            wakeAll(clock.nanoTime());
             lock.unlock();
             try {
                 call.discardIfDone();
@@ -242,7 +245,7 @@ final class RequestSender {
         if (call == null) {
             return false;
         }
-        wakeAll(System.nanoTime());
+        wakeAll(clock.nanoTime());
         lock.unlock();
         try {
             if (!call.discardIfDone()) {
@@ -298,7 +301,7 @@ final class RequestSender {
             retryable = session == LaneSession.State.EXPIRED;
         } catch (AttemptFailure e) {
             if (e.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
-                servers.roundTrips.suspendPipelining(System.nanoTime());
+                servers.roundTrips.suspendPipelining(clock.nanoTime());
             }
             outcome = new Outcome(
                     null, null, e.kind == AttemptFailure.Kind.OUT_OF_ORDER || e.kind == AttemptFailure.Kind.ABORTED);
@@ -364,7 +367,7 @@ final class RequestSender {
                     || lane.inFlight.stream().anyMatch(each -> each.stage != LaneRequest.Stage.NOT_APPLIED)) {
                 return false;
             }
-            lane.rollBack(!outcome.retryNow, System.nanoTime());
+            lane.rollBack(!outcome.retryNow, clock.nanoTime());
             lane.progress.signalAll();
             return true;
         } finally {
@@ -373,7 +376,7 @@ final class RequestSender {
     }
 
     private void finish(Lane lane, LaneRequest request, Outcome outcome) {
-        long tookNanos = System.nanoTime() - request.exchange.startedAt;
+        long tookNanos = clock.nanoTime() - request.exchange.startedAt;
         ServerReply reply = outcome.reply;
         int queued;
         lock.lock();
@@ -415,7 +418,7 @@ final class RequestSender {
     private void end(Lane lane, LaneRequest request, int queued, long tookNanos) {
         lock.lock();
         try {
-            long now = System.nanoTime();
+            long now = clock.nanoTime();
             lane.end(request, queued, tookNanos, now);
             lane.progress.signalAll();
             wakeAll(now);
@@ -486,11 +489,9 @@ final class RequestSender {
         boolean interrupted = false;
         lock.lock();
         try {
-            for (long remaining = deadlineNanos - System.nanoTime();
-                    remaining > 0 && !lanes.stream().allMatch(Lane::isIdle);
-                    remaining = deadlineNanos - System.nanoTime()) {
+            while (deadlineNanos - clock.nanoTime() > 0 && !lanes.stream().allMatch(Lane::isIdle)) {
                 try {
-                    long unused = idle.awaitNanos(remaining);
+                    clock.awaitUntil(idle, deadlineNanos);
                 } catch (InterruptedException e) {
                     // Services are often stopped by interrupt, and their sends still get the full timeout.
                     interrupted = true;

@@ -33,7 +33,11 @@ final class RoundTrips {
     /** The minimum of the recent samples, which excludes queueing delays; 0 until there is one. */
     private volatile long nanos;
 
-    private volatile long suspendedUntil = System.nanoTime();
+    private volatile long suspendedUntil;
+
+    RoundTrips(long now) {
+        suspendedUntil = now;
+    }
 
     /** Records the duration of a small request. */
     synchronized void add(long sample) {

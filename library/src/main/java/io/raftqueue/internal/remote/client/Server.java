@@ -12,6 +12,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import java.io.IOException;
 import java.util.List;
@@ -55,12 +56,13 @@ final class Server implements AutoCloseable {
     final ConnectionPool connections;
     private final Supplier<@Nullable String> token;
     private final RoundTrips roundTrips;
+    private final Clock clock;
 
     /** The long polls in flight. */
     private final Set<Exchange> waits = ConcurrentHashMap.newKeySet();
 
-    private volatile long downgradedUntil = System.nanoTime();
-    private volatile long retryAt = System.nanoTime();
+    private volatile long downgradedUntil;
+    private volatile long retryAt;
 
     /** The format level in its latest response; 0 before the first. */
     private volatile int level;
@@ -71,15 +73,18 @@ final class Server implements AutoCloseable {
     /** Whether a proxy has been seen between the client and this server. */
     volatile boolean proxied;
 
-    Server(ConnectionPool connections, Supplier<@Nullable String> token, RoundTrips roundTrips) {
+    Server(ConnectionPool connections, Supplier<@Nullable String> token, RoundTrips roundTrips, Clock clock) {
         this.connections = connections;
         this.token = token;
         this.roundTrips = roundTrips;
+        this.clock = clock;
+        this.downgradedUntil = clock.nanoTime();
+        this.retryAt = clock.nanoTime();
     }
 
     /** Whether this server supports only protocol version 1. */
     boolean isLegacy() {
-        return System.nanoTime() - downgradedUntil < 0;
+        return clock.nanoTime() - downgradedUntil < 0;
     }
 
     /** Whether it cannot decode commands above level 6. An upgraded server shows a higher level also in version 1. */
@@ -89,7 +94,7 @@ final class Server implements AutoCloseable {
 
     /** Returns how long this server has asked the client to wait with {@code Retry-After}; 0 or less if it has not. */
     long nanosUntilRetry() {
-        return retryAt - System.nanoTime();
+        return retryAt - clock.nanoTime();
     }
 
     /** Ends the long polls, which cannot tell a dead server from an empty queue. */
@@ -110,7 +115,7 @@ final class Server implements AutoCloseable {
             reply = post(exchange, request, ClientRequest.VERSION, cluster, timeoutMillis);
             // Release 0.2.0 has no other way to say which versions it supports.
             if (reply.status == BAD_REQUEST && !problem(reply, "type", "").isEmpty()) {
-                downgradedUntil = System.nanoTime() + DOWNGRADE_NANOS;
+                downgradedUntil = clock.nanoTime() + DOWNGRADE_NANOS;
                 reply = null;
             }
         }
@@ -150,14 +155,14 @@ final class Server implements AutoCloseable {
         if (longPoll) {
             waits.add(exchange);
         }
-        long start = System.nanoTime();
+        long start = clock.nanoTime();
         try (ClientResponse response = connections.send(http, timeoutMillis, request.waitMillis())) {
             byte[] body = response.readAllBytes();
             if (response.status() == OK) {
                 String peerPort = response.header(ClientRequest.PEER_PORT_HEADER);
                 proxied |= peerPort != null && !peerPort.equals(Integer.toString(response.localPort()));
                 if (!longPoll && http.body().length + body.length <= MAX_SAMPLE_BYTES) {
-                    roundTrips.add(System.nanoTime() - start);
+                    roundTrips.add(clock.nanoTime() - start);
                 }
                 return new HttpReply(OK, body, null, null);
             }
@@ -221,8 +226,9 @@ final class Server implements AutoCloseable {
         String type = problem(reply, "type", "");
         // A node's own 503 concerns only that node, and a load balancer has others behind the same address.
         if (status == TOO_MANY_REQUESTS || type.isEmpty()) {
-            long millis = Math.min(MAX_RETRY_AFTER_MILLIS, ErrorResponses.retryAfterMillis(reply.retryAfter));
-            retryAt = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+            long millis = Math.min(
+                    MAX_RETRY_AFTER_MILLIS, ErrorResponses.retryAfterMillis(reply.retryAfter, clock.instant()));
+            retryAt = clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
         }
         ClientFailure.Kind kind = switch (status) {
             case UNAUTHORIZED, FORBIDDEN -> ClientFailure.Kind.NOT_ALLOWED;

@@ -14,6 +14,7 @@ import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
+import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +49,8 @@ final class Servers implements AutoCloseable {
     private static final long INITIAL_BACKOFF_MILLIS = 20;
     private static final long MAX_BACKOFF_MILLIS = 1_000;
 
-    final RoundTrips roundTrips = new RoundTrips();
+    final Clock clock;
+    final RoundTrips roundTrips;
     final ClusterBinding binding;
     private final LimitedWarnings outageWarnings = new LimitedWarnings(1, LOG::warn);
     private final List<Server> servers;
@@ -61,7 +63,7 @@ final class Servers implements AutoCloseable {
     /** Why the last request got no response, or empty if it got one. */
     private volatile String lastError = "no server has been contacted yet";
 
-    private volatile long respondedAt = System.nanoTime();
+    private volatile long respondedAt;
     private volatile ServerInfo info = ServerInfo.UNKNOWN;
 
     @GuardedBy("this")
@@ -82,9 +84,13 @@ final class Servers implements AutoCloseable {
             Supplier<@Nullable String> token,
             ClusterBinding binding,
             Executor threads,
+            Clock clock,
             ScheduledExecutorService timer) {
+        this.clock = clock;
+        this.roundTrips = new RoundTrips(clock.nanoTime());
+        this.respondedAt = clock.nanoTime();
         this.servers = addresses.stream()
-                .map(address -> new Server(new ConnectionPool(address, tls, timer), token, roundTrips))
+                .map(address -> new Server(new ConnectionPool(address, tls, clock, timer), token, roundTrips, clock))
                 .toList();
         this.binding = binding;
         this.threads = threads;
@@ -102,7 +108,7 @@ final class Servers implements AutoCloseable {
         try {
             ServerReply reply = attempt(index, exchange, request);
             lastError = "";
-            respondedAt = System.nanoTime();
+            respondedAt = clock.nanoTime();
             info = reply.response().server();
             followLeader(index, reply.response().server());
             return reply;
@@ -133,7 +139,7 @@ final class Servers implements AutoCloseable {
             throw new ClusterBinding.ClusterChangedException();
         }
         int timeoutMillis = INITIAL_TIMEOUT_MILLIS << Math.min(exchange.attempts++, MAX_TIMEOUT_DOUBLINGS);
-        long sentAt = System.nanoTime();
+        long sentAt = clock.nanoTime();
         ProtocolResponse response = servers.get(index).send(exchange, request, epoch.cluster(), timeoutMillis);
         checkDefinitive(index, response);
         // A write is bound from the start, or else has already been applied.
@@ -167,7 +173,7 @@ final class Servers implements AutoCloseable {
     }
 
     private void onFailure(int index, Exchange exchange, ClientRequest request, AttemptFailure failure) {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         exchange.isolatedFailures += exchange.attempts > 1 && respondedAt - exchange.failedAt > 0 ? 1 : 0;
         exchange.failedAt = now;
         if (failure.kind == AttemptFailure.Kind.ABORTED || failure.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
@@ -273,7 +279,7 @@ final class Servers implements AutoCloseable {
     }
 
     private synchronized boolean isSearchDue(String leader) {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (leader.equals(searchedLeader) && now - searchedAt < LEADER_SEARCH_INTERVAL_NANOS) {
             return false;
         }
@@ -284,7 +290,7 @@ final class Servers implements AutoCloseable {
 
     private void useIfLeader(int candidate) {
         try {
-            ServerReply reply = attempt(candidate, new Exchange(null), new ClientRequest.GetStats(List.of()));
+            ServerReply reply = attempt(candidate, new Exchange(null, clock), new ClientRequest.GetStats(List.of()));
             if (isLeader(candidate, reply.response().server())) {
                 current = candidate;
             }
@@ -322,7 +328,7 @@ final class Servers implements AutoCloseable {
         return lastError;
     }
 
-    /** Returns the {@link System#nanoTime()} of the last response. */
+    /** Returns the time of the last response. */
     long respondedAt() {
         return respondedAt;
     }

@@ -97,7 +97,7 @@ final class WaitingLeases {
     /** Records that a queue had a message. */
     synchronized void onArrival(String queue) {
         arrivals.remove(queue);
-        arrivals.put(queue, System.nanoTime());
+        arrivals.put(queue, servers.clock.nanoTime());
         if (arrivals.size() > MAX_POLLS) {
             arrivals.remove(arrivals.keySet().iterator().next());
         }
@@ -115,7 +115,7 @@ final class WaitingLeases {
             return null;
         }
         long waitNanos = Math.min(maxWaitNanos - MARGIN_NANOS, TimeUnit.MILLISECONDS.toNanos(QueueWatcher.POLL_MILLIS));
-        var poll = new Poll(numbers, lease, System.nanoTime() + waitNanos, onLeased, late);
+        var poll = new Poll(numbers, lease, servers.clock.nanoTime() + waitNanos, onLeased, late);
         try {
             threads.execute(poll);
         } catch (ClosedException | OverloadedException e) {
@@ -128,7 +128,7 @@ final class WaitingLeases {
 
     private synchronized @Nullable Numbers acquire(String queue) {
         Long arrival = arrivals.get(queue);
-        boolean busy = arrival != null && System.nanoTime() - arrival < BUSY_NANOS;
+        boolean busy = arrival != null && servers.clock.nanoTime() - arrival < BUSY_NANOS;
         int maxForQueue = busy && servers.roundTrips.isDistant() ? MAX_POLLS_PER_QUEUE : 1;
         if (polls >= (busy ? MAX_POLLS : MAX_POLLS_OF_IDLE_QUEUES)
                 || pollsByQueue.getOrDefault(queue, 0) >= maxForQueue) {
@@ -153,7 +153,7 @@ final class WaitingLeases {
         private final long deadline;
         private final LongConsumer onLeased;
         private final Consumer<@Nullable Result> late;
-        private final Exchange exchange = new Exchange(servers.binding.epoch());
+        private final Exchange exchange = new Exchange(servers.binding.epoch(), servers.clock);
 
         Poll(
                 Numbers numbers,
@@ -190,11 +190,11 @@ final class WaitingLeases {
 
         /** Returns null if nothing was leased, and no server responded. */
         private @Nullable ServerReply poll() {
-            for (long remaining = deadline - System.nanoTime();
+            for (long remaining = deadline - servers.clock.nanoTime();
                     remaining > 0 && !exchange.isAborted() && !lifecycle.isStopped();
-                    remaining = deadline - System.nanoTime()) {
+                    remaining = deadline - servers.clock.nanoTime()) {
                 long millis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(remaining));
-                long sentAt = System.nanoTime();
+                long sentAt = servers.clock.nanoTime();
                 try {
                     return servers.attempt(
                             exchange, new ClientRequest.AwaitLease(numbers.session, numbers.request, lease, millis));
@@ -213,7 +213,7 @@ final class WaitingLeases {
 
         /** Stops the node from leasing for this poll, which may have outlived its connection, and gets its result. */
         private ServerReply fence() {
-            var fence = new Exchange(exchange.epoch);
+            var fence = new Exchange(exchange.epoch, servers.clock);
             var unusedFuture = result.whenComplete((done, cancelled) -> {
                 if (cancelled != null) {
                     var unusedTask = timer.schedule(fence::abort, CANCEL_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -77,8 +77,8 @@ public final class ClientService {
     }
 
     /** Returns the deadline for a call to the backend that starts now. */
-    static long deadline() {
-        return System.nanoTime() + TIMEOUT_NANOS;
+    static long deadline(QueueBackend backend) {
+        return backend.clock().nanoTime() + TIMEOUT_NANOS;
     }
 
     /**
@@ -183,13 +183,13 @@ public final class ClientService {
     private CompletableFuture<ProtocolResponse> respondWithStats(
             List<String> queues, Map<Integer, ClientFailure> refused, ClientPermissions permissions) {
         boolean receives = queues.stream().anyMatch(queue -> permissions.allows(ClientRole.RECEIVE, queue));
-        return backend.readBarrier(deadline())
+        return backend.readBarrier(deadline(backend))
                 .thenApply(upToDate -> responses.statsAndStatus(queues, refused, receives));
     }
 
     private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
         // A missing role shortens the list, but never rejects the request.
-        return backend.readBarrier(deadline())
+        return backend.readBarrier(deadline(backend))
                 .thenCompose(upToDate -> respondWithStats(
                         backend.allQueueStats().stream()
                                 .map(ReplicatedQueueStats::name)
@@ -214,7 +214,8 @@ public final class ClientService {
         // The client's own read barrier may have been served by another node.
         return withBodies(
                 request.queue(),
-                backend.readBarrier(deadline()).thenCompose(upToDate -> backend.select(request.queue(), bounded)));
+                backend.readBarrier(deadline(backend))
+                        .thenCompose(upToDate -> backend.select(request.queue(), bounded)));
     }
 
     private CompletableFuture<ProtocolResponse> withBodies(

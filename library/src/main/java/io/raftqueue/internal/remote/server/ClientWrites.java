@@ -54,7 +54,7 @@ final class ClientWrites {
     }
 
     CompletableFuture<ProtocolResponse> apply(ClientRequest.Apply request, ClientPermissions permissions) {
-        return putBacks.prepare(request.batch().commands(), permissions, ClientService.deadline())
+        return putBacks.prepare(request.batch().commands(), permissions, ClientService.deadline(backend))
                 .thenCompose(prepared -> sequencer.awaitPredecessor(request))
                 .thenCompose(inOrder -> inOrder
                         ? applyInOrder(request, permissions)
@@ -117,7 +117,7 @@ final class ClientWrites {
                 commands.addAll(leaseCommands(Objects.requireNonNull(turn.lease)));
             }
         }
-        long now = System.nanoTime();
+        long now = backend.clock().nanoTime();
         List<CompletableFuture<Result>> results = submit(commands);
         for (Turn turn : turns) {
             next += 2;
@@ -130,12 +130,12 @@ final class ClientWrites {
     /**
      * Applies the lease of a client whose turn has come, and ends the turn.
      *
-     * @param arrivedAt the {@link System#nanoTime()} at which the request arrived
+     * @param arrivedAt the time at which the request arrived
      */
     CompletableFuture<ProtocolResponse> lease(Turn turn, ClientRequest.AwaitLease request, long arrivedAt) {
         Submission submission = turn.submission;
         if (submission == null) {
-            long now = System.nanoTime();
+            long now = backend.clock().nanoTime();
             submission = new Submission(submit(leaseCommands(request)).get(1), now);
         }
         var unused = submission.result().whenComplete((leased, failure) -> waiting.end(turn));
@@ -172,7 +172,7 @@ final class ClientWrites {
     /** If the backend throws, for example an OutOfMemoryError, every command fails so that the client is notified. */
     private List<CompletableFuture<Result>> submit(List<Command> commands) {
         try {
-            return backend.submitTogether(commands, ClientService.deadline());
+            return backend.submitTogether(commands, ClientService.deadline(backend));
         } catch (RuntimeException | Error e) {
             return commands.stream()
                     .map(each -> CompletableFuture.<Result>failedFuture(e))

@@ -81,7 +81,7 @@ final class LongPolls {
     CompletableFuture<ProtocolResponse> awaitLease(
             ClientRequest.AwaitLease request, ClientPermissions permissions, CompletableFuture<Void> endWait) {
         CommandChecks.check(request.lease(), permissions, options);
-        long arrivedAt = System.nanoTime();
+        long arrivedAt = backend.clock().nanoTime();
         String queue = request.lease().queue();
         return new Wait(new Waiter(List.of(new ClientRequest.Watch(queue, true)), request), request.millis(), endWait)
                 .start()
@@ -99,7 +99,8 @@ final class LongPolls {
 
         Wait(Waiter waiter, long millis, CompletableFuture<Void> endWait) {
             this.waiter = waiter;
-            this.deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_WAIT_MILLIS));
+            this.deadline =
+                    backend.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.min(millis, MAX_WAIT_MILLIS));
             var unused = endWait.thenRun(() -> fail(new CancellationException()));
             var unusedToo = waiter.woken.thenAccept(outcome::complete);
         }
@@ -116,10 +117,10 @@ final class LongPolls {
         }
 
         private void confirm(Runnable then) {
-            var unused = backend.readBarrier(ClientService.deadline()).whenComplete((upToDate, failure) -> {
+            var unused = backend.readBarrier(ClientService.deadline(backend)).whenComplete((upToDate, failure) -> {
                 if (failure == null) {
                     then.run();
-                    schedule(this::timeOut, deadline - System.nanoTime());
+                    schedule(this::timeOut, deadline - backend.clock().nanoTime());
                 } else {
                     fail(failure);
                 }

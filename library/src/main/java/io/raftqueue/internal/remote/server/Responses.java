@@ -50,7 +50,7 @@ final class Responses {
     private ServerInfo serverInfo() {
         CachedInfo cached = cachedInfo;
         UUID cluster = member.clusterId();
-        long now = System.nanoTime();
+        long now = backend.clock().nanoTime();
         if (cached == null
                 || now - cached.readAt > MAX_INFO_AGE_NANOS
                 || cached.info.leaderId().isEmpty()

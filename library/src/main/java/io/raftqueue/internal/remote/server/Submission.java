@@ -6,6 +6,6 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A command that a node has submitted for a client.
  *
- * @param submittedAt a {@link System#nanoTime()} from before it was submitted
+ * @param submittedAt a time from before it was submitted
  */
 record Submission(CompletableFuture<Result> result, long submittedAt) {}

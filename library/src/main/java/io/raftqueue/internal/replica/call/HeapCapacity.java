@@ -15,6 +15,7 @@ import io.raftqueue.internal.queue.SendingCommand;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,6 +50,7 @@ public final class HeapCapacity implements AutoCloseable {
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private final MemoryLimits limits;
+    private final LongSupplier nanoTime;
     private final HeapShare state;
 
     private final HeapShare inFlight;
@@ -63,7 +65,8 @@ public final class HeapCapacity implements AutoCloseable {
     /** The queues from which nothing is leased because of dead letters. */
     private volatile Set<String> stoppedQueues = Set.of();
 
-    public HeapCapacity(HeapBudget budget) {
+    public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.limits = budget.limits();
         this.state = budget.share();
         this.inFlight = budget.share();
@@ -161,7 +164,7 @@ public final class HeapCapacity implements AutoCloseable {
     /** Also logs the reason, because workers just keep waiting and see no exception. */
     private OverloadedException leaseRejection(String reason) {
         String text = "nothing was leased: " + reason;
-        warnings.add(text, System.nanoTime());
+        warnings.add(text, nanoTime.getAsLong());
         return new OverloadedException(text);
     }
 

@@ -6,6 +6,7 @@ import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.call.OpenCalls;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -32,6 +33,7 @@ final class RaftThread {
 
     private record Work(Runnable task, Runnable whenDropped) {}
 
+    final Clock clock;
     private final Consumer<Throwable> onFailure;
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
@@ -71,7 +73,8 @@ final class RaftThread {
     /**
      * @param onFailure called once, on the Raft thread, which then terminates
      */
-    RaftThread(Consumer<Throwable> onFailure) {
+    RaftThread(Clock clock, Consumer<Throwable> onFailure) {
+        this.clock = clock;
         this.onFailure = onFailure;
     }
 
@@ -153,7 +156,7 @@ final class RaftThread {
 
     private void runInline(BatchProcessor core, Runnable task) {
         Throwable failed = null;
-        long next = System.nanoTime();
+        long next = clock.nanoTime();
         try {
             sampleClocks(core);
             task.run();
@@ -165,7 +168,7 @@ final class RaftThread {
         try {
             idle = core;
             failure = failed;
-            if (!waiting.isEmpty() || next - wakeAt < 0 || System.nanoTime() - wakeAt >= 0) {
+            if (!waiting.isEmpty() || next - wakeAt < 0 || clock.nanoTime() - wakeAt >= 0) {
                 taskAdded.signal();
             }
             wakeAt = next;
@@ -178,7 +181,7 @@ final class RaftThread {
         Iterator<Work> work = Collections.emptyIterator();
         try {
             core.start();
-            tickedAt = System.nanoTime();
+            tickedAt = clock.nanoTime();
             long next = tickedAt;
             while (!stopping) {
                 work = take(core, next).iterator();
@@ -221,7 +224,7 @@ final class RaftThread {
             }
         }
         core.endOfBatch();
-        return System.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
+        return clock.nanoTime() + Math.min(TICK_NANOS, core.idleNanos());
     }
 
     /**
@@ -235,13 +238,12 @@ final class RaftThread {
             idle = core;
             wakeAt = due;
             try {
-                for (long remaining = due - System.nanoTime(); remaining > 0 && waiting.isEmpty(); ) {
-                    long unused = taskAdded.awaitNanos(remaining);
-                    remaining = wakeAt - System.nanoTime();
+                while (wakeAt - clock.nanoTime() > 0 && waiting.isEmpty()) {
+                    clock.awaitUntil(taskAdded, wakeAt);
                 }
             } finally {
                 while (idle == null) {
-                    wakeAt = System.nanoTime(); // so that the inline batch signals this thread
+                    wakeAt = clock.nanoTime(); // so that the inline batch signals this thread
                     taskAdded.awaitUninterruptibly();
                 }
                 idle = null;

@@ -175,7 +175,7 @@ final class ReplicaNetwork implements PeerNetwork, PeerPort.Listener {
         if (sender.equals(inbox().self())) {
             return from == process ? Verdict.IGNORE : Verdict.REJECT;
         }
-        Verdict verdict = duplicates.onMessage(sender, from, System.nanoTime());
+        Verdict verdict = duplicates.onMessage(sender, from, thread.clock.nanoTime());
         if (verdict == Verdict.ACCEPT) {
             members.put(from, sender);
         }

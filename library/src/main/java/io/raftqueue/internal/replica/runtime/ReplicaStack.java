@@ -25,10 +25,10 @@ import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.offline.BackupRestore;
 import io.raftqueue.internal.replica.offline.DataFiles;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -51,6 +51,7 @@ final class ReplicaStack {
     private static final long DRAIN_SECONDS = 5;
 
     private final NodeOptions options;
+    private final Clock clock;
     private final Consumer<Throwable> onFailure;
     private final NioDirectory disk;
     private final DataDirectory directory;
@@ -74,12 +75,17 @@ final class ReplicaStack {
     private volatile @Nullable Thread teardown;
 
     private ReplicaStack(
-            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure)
+            NodeOptions options,
+            Timing timing,
+            ReplicaEvents events,
+            RaftChannel.Node node,
+            Consumer<Throwable> onFailure)
             throws Exception {
         this.options = options;
+        this.clock = timing.clock();
         this.onFailure = onFailure;
         String name = options.id().isEmpty() ? "node" : options.id();
-        this.background = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raftqueue-disk-" + name));
+        this.background = clock.newScheduler(DaemonThreads.named("raftqueue-disk-" + name));
         this.preallocator = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-ahead-" + name));
         this.fsyncs = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-fsync-" + name));
         this.completions = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-answers-" + name));
@@ -111,7 +117,7 @@ final class ReplicaStack {
             this.log = directory.openLog(logOptions(options), CommandCodec::message, task -> run(preallocator, task));
             undo.add(log::close);
             String raftAddress = raftAddress();
-            this.raft = new RaftThread(onFailure);
+            this.raft = new RaftThread(clock, onFailure);
             this.network = new ReplicaNetwork(
                     raft, HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
             undo.add(network.connections()::close);
@@ -123,7 +129,7 @@ final class ReplicaStack {
                             options.httpAddress(),
                             options.begin(),
                             directory::adoptCluster),
-                    ConsensusOptions.defaults().startedAt(Instant.now()),
+                    ConsensusOptions.of(timing.electionTimeout()).startedAt(clock.instant()),
                     log,
                     network,
                     completions,
@@ -135,8 +141,8 @@ final class ReplicaStack {
                     task -> raft.execute(task, () -> {}),
                     new SplittableRandom(),
                     UUID::randomUUID,
-                    System::nanoTime,
-                    System::currentTimeMillis,
+                    clock::nanoTime,
+                    clock::currentTimeMillis,
                     events,
                     HeapBudget.ofThisProcess()));
             undo.add(core::releaseHeap);
@@ -147,9 +153,13 @@ final class ReplicaStack {
     }
 
     static ReplicaStack open(
-            NodeOptions options, ReplicaEvents events, RaftChannel.Node node, Consumer<Throwable> onFailure) {
+            NodeOptions options,
+            Timing timing,
+            ReplicaEvents events,
+            RaftChannel.Node node,
+            Consumer<Throwable> onFailure) {
         try {
-            return new ReplicaStack(options, events, node, onFailure);
+            return new ReplicaStack(options, timing, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {
@@ -231,7 +241,7 @@ final class ReplicaStack {
      * thread.
      */
     void shutDownGracefully(long deadline, CompletableFuture<Void> done) {
-        if (core.tryGracefulShutdown() || System.nanoTime() - deadline >= 0) {
+        if (core.tryGracefulShutdown() || clock.nanoTime() - deadline >= 0) {
             done.complete(null);
         } else {
             var unused = background.schedule(

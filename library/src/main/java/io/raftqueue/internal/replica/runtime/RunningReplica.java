@@ -34,6 +34,7 @@ import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -46,7 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -72,7 +73,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final Lifecycle lifecycle;
     private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
     /** Times out calls independently of the Raft thread. */
-    private final ScheduledThreadPoolExecutor deadlines;
+    private final ScheduledExecutorService deadlines;
+
+    private final Clock clock;
 
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor();
@@ -80,30 +83,31 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
 
-    RunningReplica(NodeOptions options) {
+    RunningReplica(NodeOptions options, Timing timing) {
+        this.clock = timing.clock();
         this.listeners = options.listeners();
-        this.stack =
-                Uninterruptible.supply("raftqueue-start", () -> ReplicaStack.open(options, this, this, this::fail));
+        this.stack = Uninterruptible.supply(
+                "raftqueue-start", () -> ReplicaStack.open(options, timing, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
         this.published = core.status();
         this.lifecycle = published.lifecycle();
         Uninterruptible.run("raftqueue-start", this::connect);
-        this.deadlines = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-deadlines-" + id()));
+        this.deadlines = clock.newScheduler(DaemonThreads.named("raftqueue-deadlines-" + id()));
         var unused = deadlines.scheduleWithFixedDelay(
-                () -> stack.runOrFailNode(() -> core.calls().tick(System.nanoTime(), this::describeNode)),
+                () -> stack.runOrFailNode(() -> core.calls().tick(clock.nanoTime(), this::describeNode)),
                 TICK_MILLIS,
                 TICK_MILLIS,
                 TimeUnit.MILLISECONDS);
         awaitFirstStatus();
-        this.eventLog = new ClusterEventLog(
-                id(), published::status, stack::connectionProblem, this::runMonitors, System::nanoTime);
+        this.eventLog =
+                new ClusterEventLog(id(), published::status, stack::connectionProblem, this::runMonitors, clock);
         eventLog.start();
     }
 
     private void runMonitors(NodeStatus status) {
-        long now = System.nanoTime();
-        core.checkClocks(status, System.currentTimeMillis(), now);
+        long now = clock.nanoTime();
+        core.checkClocks(status, clock.currentTimeMillis(), now);
         fullQueues.check(status, core.allQueueStats(), now);
         deadLetters.check(status, core.allQueueStats(), now);
     }
@@ -137,7 +141,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private void awaitFirstStatus() {
         CompletableFuture<Void> known = new CompletableFuture<>();
         Runnable post = () -> {
-            core.publishStatus(System.nanoTime(), true);
+            core.publishStatus(clock.nanoTime(), true);
             known.complete(null);
         };
         stack.raft.execute(post, () -> known.complete(null));
@@ -159,6 +163,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
+    public Clock clock() {
+        return clock;
+    }
+
+    @Override
     public @Nullable NodeTls tls() {
         return stack.tls;
     }
@@ -169,10 +178,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         return enter(submission(command, growth, late, deadlineNanos), core.rejection(command, growth), core::submit);
     }
 
-    private static Submission submission(
-            Command command, long growth, Consumer<@Nullable Result> late, long deadlineNanos) {
+    private Submission submission(Command command, long growth, Consumer<@Nullable Result> late, long deadlineNanos) {
         command.checkNames();
-        return new Submission(command, growth, new CompletableFuture<>(), late, deadlineNanos, System.nanoTime());
+        return new Submission(command, growth, new CompletableFuture<>(), late, deadlineNanos, clock.nanoTime());
     }
 
     @Override
@@ -249,7 +257,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
                             : new NoLeaderException("not applied: not leader (" + describeNode() + ")"));
         }
         return EngineBatch.combineResults(
-                submitTogether(commands, System.nanoTime() + options.deadline().toNanos()));
+                submitTogether(commands, clock.nanoTime() + options.deadline().toNanos()));
     }
 
     @Override
@@ -259,7 +267,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** Reads on the Raft thread what only that thread may read. */
     private <T> CompletableFuture<T> read(Supplier<T> reading) {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         long deadline = now + options.deadline().toNanos();
         return enter(OpenCall.<T>read(new CompletableFuture<>(), deadline, now), null, call -> {
             if (call.begin()) {
@@ -276,7 +284,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
-                OpenCall.read(new CompletableFuture<>(), deadlineNanos, System.nanoTime()),
+                OpenCall.read(new CompletableFuture<>(), deadlineNanos, clock.nanoTime()),
                 core.rejection(null, 0),
                 core::readBarrier);
     }
@@ -403,7 +411,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         // Raft thread.
         long end = deadlineNanos + MEMBERSHIP_GRACE_NANOS;
         var change =
-                new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, System.nanoTime());
+                new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, clock.nanoTime());
         return enter(change, null, call -> {
             if (call.begin()) {
                 core.changeMembership(kind, id, raftAddress, force, call.caller, deadlineNanos);
@@ -413,7 +421,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public CompletableFuture<Void> snapshot() {
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
             if (call.begin()) {
                 core.snapshot(call.caller);
@@ -423,12 +431,12 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void backup(OutputStream to) throws IOException, InterruptedException {
-        core.backup(to, this::closedException);
+        core.backup(to, clock, this::closedException);
     }
 
     @Override
     public void roleChanged(Role from, Role to, long term) {
-        core.publishStatus(System.nanoTime(), true);
+        core.publishStatus(clock.nanoTime(), true);
         stack.channel.roleChanged(to);
         notifyListeners(l -> l.roleChanged(from, to, term));
     }
@@ -438,13 +446,13 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         if (leaderId != null) {
             published.countLeaderChange();
         }
-        core.publishStatus(System.nanoTime(), true);
+        core.publishStatus(clock.nanoTime(), true);
         notifyListeners(l -> l.leaderChanged(leaderId, term));
     }
 
     @Override
     public void membersChanged() {
-        core.publishStatus(System.nanoTime(), true);
+        core.publishStatus(clock.nanoTime(), true);
         List<MemberStatus> members = published.status().members();
         notifyListeners(l -> l.membersChanged(members));
     }
@@ -559,13 +567,17 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** Finishes in-flight calls and transfers leadership, so that the others need not wait for an election timeout. */
     private void shutDownGracefully() {
-        long deadline = System.nanoTime() + GRACEFUL_SHUTDOWN_NANOS;
+        long deadline = clock.nanoTime() + GRACEFUL_SHUTDOWN_NANOS;
         CompletableFuture<Void> left = new CompletableFuture<>();
         stack.raft.execute(() -> stack.shutDownGracefully(deadline, left), () -> left.complete(null));
+        // The Raft thread observes the deadline itself, unless it is blocked.
+        var unused = deadlines.schedule(
+                () -> left.completeExceptionally(new TimeoutException()),
+                GRACEFUL_SHUTDOWN_NANOS + TimeUnit.SECONDS.toNanos(1),
+                TimeUnit.NANOSECONDS);
         try {
-            // Not orTimeout: its thread in the JDK would keep the class loader of the first caller in memory.
-            left.get(GRACEFUL_SHUTDOWN_NANOS + TimeUnit.SECONDS.toNanos(1), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException | ExecutionException late) {
+            left.get();
+        } catch (ExecutionException late) {
             LOG.debug("node {} stops without completing its graceful shutdown", id(), late);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -4,16 +4,16 @@ import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,8 +33,8 @@ public final class ClusterEventLog implements AutoCloseable {
     private final Supplier<NodeStatus> node;
     private final Consumer<NodeStatus> monitors;
     private final Function<String, @Nullable String> connectionProblem;
-    private final LongSupplier nanoTime;
-    private final ScheduledThreadPoolExecutor timer;
+    private final Clock clock;
+    private final ScheduledExecutorService timer;
     private final Map<String, Long> silentSince = new HashMap<>();
     private final Set<String> loggedSilent = new HashSet<>();
     private String loggedLeader = "";
@@ -65,24 +65,23 @@ public final class ClusterEventLog implements AutoCloseable {
             Supplier<NodeStatus> node,
             Function<String, @Nullable String> connectionProblem,
             Consumer<NodeStatus> monitors,
-            LongSupplier nanoTime) {
+            Clock clock) {
         this.node = node;
         this.monitors = monitors;
         this.connectionProblem = connectionProblem;
-        this.nanoTime = nanoTime;
-        this.timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftqueue-watch-" + id));
+        this.clock = clock;
+        this.timer = clock.newScheduler(DaemonThreads.named("raftqueue-watch-" + id));
     }
 
     public void start() {
         var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(this::check),
+                DaemonThreads.repeatable(() -> check(clock.nanoTime())),
                 CHECK_INTERVAL_MILLIS,
                 CHECK_INTERVAL_MILLIS,
                 TimeUnit.MILLISECONDS);
     }
 
-    public void check() {
-        long now = nanoTime.getAsLong();
+    public void check(long now) {
         NodeStatus status = node.get();
         checkPause(status.id(), now);
         if (status.role() == Role.SHUTDOWN || status.removed()) {

@@ -11,6 +11,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.time.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ final class CallersScenario {
     private static final long GRACE = 2_505 * MILLI;
 
     private final Random random;
-    private final ManualTimer timer;
+    private final ManualClock clock;
     private final SteppedReplica replica;
     private final long memory;
     private final LocalConsumers consumers;
@@ -67,14 +68,13 @@ final class CallersScenario {
     CallersScenario(int seed, boolean tracing) {
         this.tracing = tracing;
         random = new Random(seed);
-        timer = new ManualTimer(random.nextBoolean() ? 0 : Long.MAX_VALUE - 100 * MILLI);
-        replica = new SteppedReplica(() -> timer.now);
+        clock = new ManualClock(random.nextBoolean() ? 0 : Long.MAX_VALUE - 100 * MILLI);
+        replica = new SteppedReplica(clock);
         memory = random.nextBoolean() ? 1_000_000 : 250;
         consumers = new LocalConsumers(
                 replica,
-                timer,
+                clock.newSteppedScheduler(),
                 readers::add,
-                () -> timer.now,
                 100,
                 new FetchedBytes(memory, new HeapBudget(1L << 40).share()));
     }
@@ -85,7 +85,7 @@ final class CallersScenario {
         final FetchMode mode = random.nextInt(4) == 0 ? FetchMode.LEASE : FetchMode.TAKE;
         final long wait = List.of(0L, 0L, 10 * MILLI, HOUR).get(random.nextInt(4));
         final long timeout = List.of(5 * MILLI, 100 * MILLI, 5_000 * MILLI).get(random.nextInt(3));
-        final long since = timer.now;
+        final long since = clock.nanoTime();
 
         /** The last log index at the time when the caller's result became due. */
         int entry = replica.committed();
@@ -127,7 +127,7 @@ final class CallersScenario {
                     return;
                 }
                 if (received.isEmpty()) {
-                    check(timer.now - since >= wait, this + " got an empty result too early");
+                    check(clock.nanoTime() - since >= wait, this + " got an empty result too early");
                     check(wasEmptySince(entry), this + " got an empty result from a non-empty queue");
                 }
                 for (SimulatedCaller other : callers) {
@@ -169,7 +169,7 @@ final class CallersScenario {
 
     private void trace(Object... details) {
         if (tracing) {
-            events.add(timer.now / MILLI + " "
+            events.add(clock.nanoTime() / MILLI + " "
                     + Stream.of(details).map(String::valueOf).collect(Collectors.joining(" ")));
         }
     }
@@ -299,13 +299,13 @@ final class CallersScenario {
     }
 
     private void advanceTime(long nanos) {
-        long end = timer.now + nanos;
+        long end = clock.nanoTime() + nanos;
         boolean more = true;
         while (more) {
-            more = timer.advanceUntil(end);
+            more = clock.runNextTask(end);
             replica.tick();
             for (SimulatedCaller item : callers) {
-                long waited = timer.now - item.since;
+                long waited = clock.nanoTime() - item.since;
                 if (item.caller.enqueued && waited > item.wait + item.timeout + GRACE) {
                     check(false, item + " is late");
                 }

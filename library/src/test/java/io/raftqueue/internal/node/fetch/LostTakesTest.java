@@ -8,6 +8,7 @@ import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.time.ManualClock;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -18,13 +19,12 @@ import org.junit.jupiter.api.Test;
 /** Two callers each have a committed take in flight. Neither may be told that nothing was removed if it is lost. */
 @Tag("deterministic")
 class LostTakesTest {
-    private final ManualTimer timer = new ManualTimer(0);
-    private final SteppedReplica replica = new SteppedReplica(() -> timer.now);
+    private final ManualClock clock = new ManualClock(0);
+    private final SteppedReplica replica = new SteppedReplica(clock);
     private final LocalConsumers consumers = new LocalConsumers(
             replica,
-            timer,
+            clock.newSteppedScheduler(),
             Runnable::run,
-            () -> timer.now,
             100,
             new FetchedBytes(1_000_000, new HeapBudget(1L << 40).share()));
     private final Caller<Integer> first = caller();
@@ -89,7 +89,7 @@ class LostTakesTest {
         replica.commit();
         replica.commit();
         replica.loseResponses();
-        while (timer.advanceUntil(TimeUnit.SECONDS.toNanos(2))) {
+        while (clock.runNextTask(TimeUnit.SECONDS.toNanos(2))) {
             if (replica.canConfirm()) {
                 replica.confirm();
             }

@@ -10,6 +10,7 @@ import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.time.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,7 +19,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +57,6 @@ final class SteppedReplica extends InMemoryReplica {
 
     private record Read(CompletableFuture<Void> response, long deadline, long committed) {}
 
-    private final LongSupplier clock;
     private final Queue<Call> waiting = new ArrayDeque<>();
     private final Queue<Call> log = new ArrayDeque<>();
     private final List<Call> applied = new ArrayList<>();
@@ -77,9 +76,8 @@ final class SteppedReplica extends InMemoryReplica {
     /** Simulates a full disk: messages cannot be stored or returned. */
     boolean full;
 
-    SteppedReplica(LongSupplier clock) {
-        super(SingleNodeFixture.options(100));
-        this.clock = clock;
+    SteppedReplica(Clock clock) {
+        super(SingleNodeFixture.options(100), clock);
     }
 
     @Override
@@ -104,7 +102,7 @@ final class SteppedReplica extends InMemoryReplica {
 
     /** Commits another member's command. */
     void commitRemote(Command command) {
-        var call = new Call(command, clock.getAsLong() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
+        var call = new Call(command, clock().nanoTime() + Long.MAX_VALUE / 2, ignored -> {}); // the clock may overflow
         var unused = call.response.thenAccept(result -> remember(result, gone));
         log.add(call);
     }
@@ -212,7 +210,7 @@ final class SteppedReplica extends InMemoryReplica {
 
     /** Fails the calls whose deadline has passed. */
     void tick() {
-        long now = clock.getAsLong();
+        long now = clock().nanoTime();
         List<Call> expired =
                 waiting.stream().filter(call -> isExpired(call, now)).toList();
         waiting.removeAll(expired);

@@ -7,6 +7,7 @@ import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.node.SingleNodeFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +26,8 @@ class RemoteReplicaTest {
             Duration.ofSeconds(10),
             ServerAddresses.parse(List.of(http.address())).all(),
             null,
-            () -> null);
+            () -> null,
+            Clock.SYSTEM);
 
     @AfterEach
     void close() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FreePorts;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +24,8 @@ class RequestSenderTest {
             Duration.ofSeconds(10),
             ServerAddresses.parse(List.of("localhost:" + FreePorts.one())).all(),
             null,
-            () -> null);
+            () -> null,
+            Clock.SYSTEM);
 
     private final CompletableFuture<Boolean> anotherThreadSubmitted = new CompletableFuture<>();
 

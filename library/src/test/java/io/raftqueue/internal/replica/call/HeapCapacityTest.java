@@ -29,7 +29,7 @@ class HeapCapacityTest {
     private static final MessageBody GROUPED =
             new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
 
-    private final HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000));
+    private final HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000), () -> 0);
     private final QueueState state = new QueueState();
     private long serial;
     private long time;

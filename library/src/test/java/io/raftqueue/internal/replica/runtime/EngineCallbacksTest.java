@@ -20,6 +20,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.time.Clock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +70,8 @@ class EngineCallbacksTest {
                 false,
                 false,
                 List.of());
-        node = ReplicatedNode.withBackend(options, nodeOptions -> replica = new RunningReplica(nodeOptions));
+        node = ReplicatedNode.withBackend(
+                options, Clock.SYSTEM, nodeOptions -> replica = new RunningReplica(nodeOptions, Timing.DEFAULT));
         node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }

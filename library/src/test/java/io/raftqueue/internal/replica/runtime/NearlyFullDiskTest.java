@@ -58,7 +58,7 @@ class NearlyFullDiskTest {
                 new Command.SendAll("q", List.of(body)),
                 new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(body, -1, -1))),
                 new SendingCommand.AckAndSend("q", 1, delivery, List.of(new SendingCommand.TargetedSend("q", body))));
-        try (Replica replica = Replica.start(options)) {
+        try (Replica replica = Replica.start(options, Timing.DEFAULT)) {
             assertThat(replica.submit(new Command.Purge("q"), System.nanoTime() + DEADLINE))
                     .succeedsWithin(Duration.ofSeconds(20));
             await().until(() -> replica.formatLevel() == CommandCodec.LEVEL);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class RaftThreadTest implements BatchProcessor {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    private final RaftThread raft = new RaftThread(failure::complete);
+    private final RaftThread raft = new RaftThread(Clock.SYSTEM, failure::complete);
     private final Supplier<ClockSample> clocks = CoreProbe.systemClocks();
     private final AtomicInteger inside = new AtomicInteger();
     private final AtomicInteger overlaps = new AtomicInteger();

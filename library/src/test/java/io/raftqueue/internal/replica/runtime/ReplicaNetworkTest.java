@@ -13,6 +13,7 @@ import io.raftqueue.internal.replica.CoreProbe;
 import io.raftqueue.internal.replica.IsolatedCore;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.text.HostPort;
+import io.raftqueue.internal.time.Clock;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,7 @@ class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
 
     private final ReplicaFacade core = new ReplicaFacade(new IsolatedCore().environment(new Begin.Join("app1:3001")));
-    private final RaftThread raft = new RaftThread(failure -> {});
+    private final RaftThread raft = new RaftThread(Clock.SYSTEM, failure -> {});
 
     /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test

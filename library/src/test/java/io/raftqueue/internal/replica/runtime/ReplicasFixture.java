@@ -50,20 +50,22 @@ public final class ReplicasFixture extends ClusterFixture {
     /** Starts a replica outside this cluster. The caller must close it. */
     public static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners) {
-        return new RunningReplica(new NodeOptions(
-                id,
-                directory,
-                begin,
-                raftAddress,
-                null,
-                "",
-                Duration.ofSeconds(10),
-                1 << 20,
-                16 << 20,
-                0,
-                true,
-                false,
-                listeners));
+        return new RunningReplica(
+                new NodeOptions(
+                        id,
+                        directory,
+                        begin,
+                        raftAddress,
+                        null,
+                        "",
+                        Duration.ofSeconds(10),
+                        1 << 20,
+                        16 << 20,
+                        0,
+                        true,
+                        false,
+                        listeners),
+                Timing.DEFAULT);
     }
 
     public RunningReplica replica(int i) {

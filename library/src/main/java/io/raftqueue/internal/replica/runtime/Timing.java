@@ -1,0 +1,16 @@
+package io.raftqueue.internal.replica.runtime;
+
+import io.raftqueue.internal.consensus.ConsensusOptions;
+import io.raftqueue.internal.time.Clock;
+import java.time.Duration;
+
+/**
+ * The clock of a member, and the timeout from which those of Raft are derived.
+ *
+ * @param electionTimeout see {@link ConsensusOptions#of}
+ */
+public record Timing(Clock clock, Duration electionTimeout) {
+    /** This machine's clock, with the default election timeout. */
+    public static final Timing DEFAULT =
+            new Timing(Clock.SYSTEM, ConsensusOptions.defaults().electionTimeoutMin());
+}
