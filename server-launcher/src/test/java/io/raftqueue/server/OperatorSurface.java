@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.server.client.CommandRun;
 import io.raftqueue.simulation.FreePorts;
 import java.io.IOException;
 import java.net.URI;
@@ -40,9 +41,10 @@ import javax.management.remote.JMXServiceURL;
 
 /**
  * Lists everything besides the Java API that programs, scripts and dashboards can rely on, one item per line: MBeans,
- * metrics, routes and their parameters, responses and their fields, flags, environment variables and exit codes.
+ * metrics, routes and their parameters, responses and their fields, flags, environment variables, exit codes, and the
+ * fields that commands print.
  *
- * <p>{@link #main} records a release: {@code java -Dqueue.jar=ITS-QUEUE.JAR -cp TEST-CLASS-PATH
+ * <p>{@link #main} records a release: {@code java -Dqueue.jar=ITS-QUEUE.JAR -cp ITS-QUEUE.JAR:TEST-CLASS-PATH
  * io.raftqueue.server.OperatorSurface > library/src/test/resources/released/COMMIT-server.txt}
  */
 final class OperatorSurface {
@@ -101,7 +103,60 @@ final class OperatorSurface {
             "DELETE /queues/orders",
             "DELETE /members/node01",
             "POST /join {\"id\":\"node04\"}",
-            "POST /snapshot");
+            "POST /snapshot",
+            "PUT /queues/jobs {\"rateLimit\":\"1000/s\",\"maxLeased\":9,\"maxMessageBytes\":99}",
+            "PUT /queues/parcels {\"deadLetterQueue\":\"jobs\"}",
+            "POST /queues/jobs/messages?name=r-17&delay=1h&ttl=2h&priority=3 first",
+            "POST /queues/jobs/messages?name=r-17&delay=1h&priority=3 second",
+            "GET /queues/jobs/messages/{id}",
+            "POST /queues/jobs/messages?name=r-17&keepExisting=true third",
+            "GET /queues/jobs/messages:find?name=r-17",
+            "POST /queues/jobs/messages/{id}/release",
+            "POST /queues/jobs/lease?lease=1h&consumer=mailer",
+            "GET /queues/jobs/consumers",
+            "GET /queues/jobs/messages:search?text=second",
+            "POST /queues/jobs/deliveries/{receipt}/reject?reason=broken",
+            "GET /queues/jobs/errors",
+            "POST /queues/jobs/dead/{id}/requeue edited",
+            "POST /queues/jobs/lease?lease=1h",
+            "POST /queues/jobs/deliveries/{receipt}/reject?reason=broken",
+            "POST /queues/jobs/dead-letters:requeue?ids={id}",
+            "POST /queues/jobs/lease?lease=1h",
+            "POST /queues/jobs/deliveries/{receipt}/reject?reason=broken",
+            "POST /queues/jobs/dead-letters:delete?ids={id}",
+            "POST /messages {\"sends\":[{\"queue\":\"jobs\",\"payload\":1,\"name\":\"r-18\"}]}",
+            "POST /queues/jobs/messages:cancel?name=r-18",
+            "POST /queues/jobs/messages:cancel?name=r-18",
+            "GET /queues/jobs");
+
+    /** Run in this order against that node, with their output in a pipe. Append new commands at the end. */
+    private static final List<String> COMMANDS = List.of(
+            "set tasks maxDeliveries=5 rateLimit=1000/s maxLeased=9 maxMessageBytes=99",
+            "send tasks first --key=A-1 --group=c42 --header=source=shop --ttl=1h",
+            "send tasks later --name=r-17 --delay=1h --priority=3",
+            "send tasks ignored --name=r-17 --keep-existing",
+            "list",
+            "peek tasks",
+            "tail tasks",
+            "find tasks none",
+            "search tasks later",
+            "work tasks --until-empty -- sh reject.sh",
+            "dead tasks",
+            "errors tasks",
+            "requeue tasks",
+            "receive tasks",
+            "receive tasks",
+            "find tasks r-17",
+            "release tasks {id}",
+            "cancel tasks r-17",
+            "send tasks third",
+            "remove tasks {id} --yes",
+            "send tasks fourth",
+            "move tasks done",
+            "purge done --yes",
+            "delete done --yes",
+            "consumers held",
+            "members");
 
     /** An invalid value for each flag, so that a node that reads the corresponding variable exits. */
     private static final Map<String, String> INVALID_VALUES = Map.of(
@@ -230,11 +285,13 @@ final class OperatorSurface {
             routes(JSON.readTree(send("GET", "/openapi.json", "").body()));
             runToExit("status " + http, Map.of());
             responses();
+            outputs();
             lines.add("exit code " + node.terminate() + " after SIGTERM");
         }
         runToExit("log verify data", Map.of());
         runToExit("log dump data", Map.of());
         runToExit("log verify nowhere", Map.of());
+        printed(runToExit("export data --settings", Map.of()).out(), "queue export prints lines ");
     }
 
     private HttpResponse<String> send(String method, String path, String body)
@@ -266,6 +323,34 @@ final class OperatorSurface {
                 fields(json, "", request);
                 receipt = json.at("/messages/0/receipt").asText(receipt);
                 id = json.path("id").asText(id);
+            }
+        }
+    }
+
+    private void outputs() throws IOException, InterruptedException {
+        send("POST", "/queues/held/messages", "1");
+        send("POST", "/queues/held/lease?lease=1h&consumer=mailer", "");
+        Path reject = Files.writeString(directory.resolve("reject.sh"), "echo broken >&2; exit 100\n");
+        Map<String, String> environment = Map.of("RAFTQUEUE_SERVER", http, "HOME", directory.toString());
+        String id = "0";
+        for (int i = 0; i < COMMANDS.size(); i++) {
+            String[] arguments = Stream.of(COMMANDS.get(i).replace("{id}", id).split(" "))
+                    .map(word -> word.equals("reject.sh") ? reject.toString() : word)
+                    .toArray(String[]::new);
+            CommandRun run = CommandRun.queue(environment, arguments);
+            String command = "run %02d of queue %s ".formatted(i + 1, COMMANDS.get(i));
+            lines.add(command + "exits with " + run.code());
+            printed(run.lines(), command + "prints lines ");
+            if (run.out().startsWith("{")) {
+                id = JSON.readTree(run.lines().get(0)).path("id").asText(id);
+            }
+        }
+    }
+
+    private void printed(List<String> output, String prefix) throws IOException {
+        for (String line : output) {
+            if (line.startsWith("{")) {
+                fields(JSON.readTree(line), "", prefix);
             }
         }
     }

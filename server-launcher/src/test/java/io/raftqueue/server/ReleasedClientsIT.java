@@ -4,10 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.KeyReusedException;
+import io.raftqueue.Message;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.RateLimit;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,12 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Java client and the commands of release 2d4fa509 work against a cluster of this build, through a follower. */
+/** The Java client and the commands of each release with a client work against a cluster of this build, through a follower. */
 @Tag("compatibility")
 class ReleasedClientsIT {
     @RegisterExtension
@@ -30,15 +37,16 @@ class ReleasedClientsIT {
     private ThreeNodeCluster cluster;
     private int follower;
 
-    @BeforeEach
-    void start() {
-        jar = ReleasedJars.of("2d4fa509");
+    private void start(String release) {
+        jar = ReleasedJars.of(release);
         cluster = new ThreeNodeCluster(processes).startAll();
         follower = (cluster.leader() + 1) % 3;
     }
 
-    @Test
-    void itsJavaClientSendsLeasesAndRunsAWorker() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"2d4fa509", "740f17c7"})
+    void itsJavaClientSendsLeasesAndRunsAWorker(String release) throws Exception {
+        start(release);
         NodeProcess client =
                 processes.start(cluster.httpAddress(follower), Launch.plain().running(ClientProgram.class, jar));
 
@@ -58,7 +66,35 @@ class ReleasedClientsIT {
     }
 
     @Test
-    void itsCommandsMoveMessagesAndInspectTheCluster() throws Exception {
+    void javaClientAndCommandsOfTheFourthReleaseUseLevel7() throws Exception {
+        start("740f17c7");
+        NodeProcess client =
+                processes.start(cluster.httpAddress(follower), Launch.plain().running(Level7Program.class, jar));
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out()).startsWith("library " + jar);
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
+
+        // The program has left message 1 leased, and messages 2 and 3 as dead letters.
+        assertThat(printed("consumers repairs")).contains("\"leased\":1");
+        assertThat(printed("errors repairs")).contains("no customer #", "\"count\":2");
+        assertThat(printed("search repairs second")).contains("\"id\":\"2\"");
+        NodeProcess edit = processes.start(
+                "edit repairs 2", launch().withInput(Files.writeString(processes.directory().resolve("body"), "fixed")));
+        assertThat(edit.awaitExit()).as(edit::toString).isZero();
+        succeeds("remove repairs 3 --yes");
+        succeeds("release repairs 1");
+        succeeds("send repairs urgent --priority=9");
+        succeeds("send repairs later --name=r-17 --delay=1h");
+        assertThat(printed("find repairs r-17")).contains("later", "delayed");
+        succeeds("cancel repairs r-17");
+        assertThat(succeeds("receive repairs --body --max=10")).containsExactly("urgent", "first", "fixed");
+        assertThat(cluster.node(follower).get("/queues/repairs").body()).contains("\"delayed\":0,\"dead\":0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2d4fa509", "740f17c7"})
+    void itsCommandsMoveMessagesAndInspectTheCluster(String release) throws Exception {
+        start(release);
         succeeds("send orders first --key=A-1");
         succeeds("send orders first --key=A-1");
         succeeds("send orders second");
@@ -78,8 +114,8 @@ class ReleasedClientsIT {
         succeeds("requeue parcels");
         assertThat(succeeds("receive parcels --body --max=10")).containsExactly("second", "third");
 
-        assertThat(String.join("\n", succeeds("status"))).contains("node01", "node02", "node03");
-        assertThat(String.join("\n", succeeds("members"))).contains("node01", "node02", "node03");
+        assertThat(printed("status")).contains("node01", "node02", "node03");
+        assertThat(printed("members")).contains("node01", "node02", "node03");
         succeeds("backup cluster.backup");
         assertThat(processes.directory().resolve("cluster.backup")).isNotEmptyFile();
 
@@ -95,9 +131,94 @@ class ReleasedClientsIT {
         return process.out();
     }
 
+    private String printed(String command) throws InterruptedException {
+        return String.join("\n", succeeds(command));
+    }
+
     private NodeProcess run(String command) {
-        return processes.start(
-                command, Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower))));
+        return processes.start(command, launch());
+    }
+
+    private Launch launch() {
+        return Launch.plain().running(jar).with(Map.of("RAFTQUEUE_SERVER", cluster.httpAddress(follower)));
+    }
+
+    /** Uses what release 740f17c7 added to the client, and no newer API. */
+    static final class Level7Program {
+        static final List<String> EXPECTED = List.of(
+                "settings 1000/PT1S 9 jobs-dead 99",
+                "submitted STORED REPLACED KEPT",
+                "found moved",
+                "cancelled true",
+                "too large",
+                "sent atomically 2",
+                "polled [urgent, bulk]",
+                "worker mailer has hello",
+                "moved hello");
+
+        private Level7Program() {}
+
+        public static void main(String[] args) throws Exception {
+            var library = RaftQueue.class.getProtectionDomain().getCodeSource().getLocation();
+            System.out.println("library " + Path.of(library.toURI()));
+            try (RaftQueueClient client = RaftQueueClient.builder()
+                    .to("http://" + args[0])
+                    .timeout(Duration.ofMinutes(1))
+                    .open()) {
+                RaftQueue<String> jobs = client.queue("jobs", PayloadCodec.string());
+                client.queue("jobs-dead", PayloadCodec.string()).configure(settings -> settings.maxMessages(100));
+                jobs.configure(settings -> settings.rateLimit(RateLimit.perSecond(1_000))
+                        .maxLeased(9)
+                        .deadLetterQueue("jobs-dead")
+                        .maxMessageBytes(99));
+                QueueSettings settings = client.queues().get(0).settings();
+                System.out.printf(
+                        "settings %s/%s %s %s %s%n",
+                        settings.rateLimit().messages(),
+                        settings.rateLimit().period(),
+                        settings.maxLeased(),
+                        settings.deadLetterQueue(),
+                        settings.maxMessageBytes());
+
+                SendOptions named = SendOptions.none().name("r-17").delay(Duration.ofHours(1));
+                System.out.printf(
+                        "submitted %s %s %s%n",
+                        jobs.submit("first", named).status(),
+                        jobs.submit("moved", named).status(),
+                        jobs.submit("ignored", named.keepExisting(true)).status());
+                System.out.println("found " + jobs.find("r-17").message().payload());
+                System.out.println("cancelled " + jobs.cancel("r-17").cancelled());
+                try {
+                    jobs.send("x".repeat(100));
+                } catch (MessageTooLargeException expected) {
+                    System.out.println("too large");
+                }
+
+                RaftQueue<String> mails = client.queue("mails", PayloadCodec.string());
+                var sent = client.sendAtomically(sends -> {
+                    sends.send(mails, "bulk");
+                    sends.send(jobs, "hello");
+                });
+                System.out.println("sent atomically " + sent.size());
+                mails.send("urgent", SendOptions.none().priority(9));
+                System.out.println("polled "
+                        + mails.poll(10, Duration.ZERO).stream().map(Message::payload).toList());
+
+                try (Worker worker = jobs.subscribe(WorkerOptions.of(1).name("mailer"), delivery -> {
+                    System.out.println("worker " + jobs.consumers().get(0).name() + " has " + delivery.payload());
+                    delivery.reject("broken");
+                })) {
+                    System.out.println("moved " + client.queue("jobs-dead", PayloadCodec.string()).take());
+                }
+
+                RaftQueue<String> repairs = client.queue("repairs", PayloadCodec.string());
+                repairs.configure(all -> all.lease(Duration.ofHours(1)));
+                repairs.sendAll(List.of("first", "second", "third"));
+                repairs.lease();
+                repairs.lease().reject("no customer 17");
+                repairs.lease().reject("no customer 18");
+            }
+        }
     }
 
     /** Runs with the released jar first on its class path, so it must use only the API of that release. */

@@ -9,6 +9,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.SendOptions;
+import io.raftqueue.server.ReleasedClientsIT.Level7Program;
 import io.raftqueue.server.client.CommandRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ class ReleasedNodesIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"97e8cd0", "2d4fa509"})
+    @ValueSource(strings = {"97e8cd0", "2d4fa509", "740f17c7"})
     void commandsMoveMessages(String release) throws Exception {
         start(release);
         assertThat(succeeds("send", "orders", "1", "--key=A-1", "--group=c1", "--header=from=shop", "--ttl=1h"))
@@ -174,6 +175,22 @@ class ReleasedNodesIT {
                         .body())
                 .contains("\"payload\":3");
         assertThat(upgraded.get("/queues/orders/consumers").body()).contains("\"name\":\"late\",\"member\":\"node01\"");
+        awaitEqualHashes(cluster);
+    }
+
+    /** The old node serves this build's client, and applies the same commands of level 7 as the new nodes. */
+    @Test
+    void nodeOfTheFourthReleaseAgreesOnLevel7() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        cluster.start(0);
+        cluster.start(1);
+        cluster.start(2, ReleasedJars.of("740f17c7"));
+        cluster.awaitFormed();
+
+        NodeProcess client = processes.start(cluster.httpAddress(2), Launch.plain().running(Level7Program.class));
+
+        assertThat(client.awaitExit()).as(client::toString).isZero();
+        assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
         awaitEqualHashes(cluster);
     }
 

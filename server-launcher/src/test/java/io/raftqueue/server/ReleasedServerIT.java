@@ -2,6 +2,7 @@ package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.released.RecordedResponses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -30,11 +31,13 @@ class ReleasedServerIT {
     @RegisterExtension
     final Processes processes = new Processes();
 
+    private final String http = "localhost:" + processes.freePort();
+
     @Test
     void releasedSurfaceIsStillSupported() throws Exception {
         SortedSet<String> now = OperatorSurface.of(processes.directory());
         SortedSet<String> missing = new TreeSet<>();
-        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509")) {
+        for (String release : List.of("363b94c", "97e8cd0", "2d4fa509", "740f17c7")) {
             List<String> recorded = Files.readAllLines(RECORDED.resolve(release + "-server.txt"));
             Set<String> supportedSince = newlySupported(statuses(recorded), statuses(now));
             for (String line : recorded) {
@@ -51,17 +54,27 @@ class ReleasedServerIT {
                 .isEmpty();
     }
 
-    @Test
-    void anExportOfAReleaseImportsCompletely() throws Exception {
-        String http = "localhost:" + processes.freePort();
+    private NodeProcess nodeAfter(String command, String export) throws InterruptedException {
         NodeProcess node = processes
                 .start("-leader -id=node01 -raddr=localhost:%d -haddr=%s".formatted(processes.freePort(), http))
                 .awaitLine("node01 is leader of .*");
-
-        NodeProcess importing = processes.start(
-                "import --server=" + http, Launch.plain().withInput(RECORDED.resolve("2d4fa509-export.jsonl")));
-
+        NodeProcess importing =
+                processes.start(command + " --server=" + http, Launch.plain().withInput(RECORDED.resolve(export)));
         assertThat(importing.awaitExit()).as(importing::toString).isZero();
+        return node;
+    }
+
+    @Test
+    void anExportWithSettingsImportsAsItDidInItsRelease() throws Exception {
+        nodeAfter("import --settings", "740f17c7-export.jsonl");
+
+        RecordedResponses.assertSame(RECORDED.resolve("740f17c7-import-responses.jsonl"), http);
+    }
+
+    @Test
+    void anExportOfAReleaseImportsCompletely() throws Exception {
+        NodeProcess node = nodeAfter("import", "2d4fa509-export.jsonl");
+
         var orders = node.get("/queues/orders/messages?limit=100").json().path("messages");
         assertThat(orders)
                 .extracting(order -> order.at("/payload/id").asText())

@@ -18,7 +18,7 @@ class RollingUpgradeIT {
     final Processes processes = new Processes();
 
     @ParameterizedTest
-    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509"})
+    @ValueSource(strings = {"363b94c", "97e8cd0", "2d4fa509", "740f17c7"})
     void nothingIsLostAndAllNodesServe(String release) throws Exception {
         Path jar = ReleasedJars.of(release);
         var cluster = new ThreeNodeCluster(processes);

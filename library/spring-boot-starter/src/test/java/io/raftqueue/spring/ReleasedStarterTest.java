@@ -38,9 +38,9 @@ class ReleasedStarterTest {
 
     @Test
     void releasedApiIsUnchanged() throws Exception {
-        // The release documents that only the properties are stable, not the records that they are bound to.
+        // The release documents that the records of its properties gain components. Their accessors stay.
         List<String> released = recorded("starter-api.txt").stream()
-                .filter(line -> !line.startsWith(RaftQueueProperties.class.getName()))
+                .filter(line -> !line.matches("\\S+\\.RaftQueueProperties\\S* (new|has the components )\\(.*"))
                 .toList();
         SortedSet<String> current = PublicApi.ofModule(QueueTemplate.class);
 
