@@ -79,7 +79,8 @@ class ReleasedClientsIT {
         assertThat(printed("errors repairs")).contains("no customer #", "\"count\":2");
         assertThat(printed("search repairs second")).contains("\"id\":\"2\"");
         NodeProcess edit = processes.start(
-                "edit repairs 2", launch().withInput(Files.writeString(processes.directory().resolve("body"), "fixed")));
+                "edit repairs 2",
+                launch().withInput(Files.writeString(processes.directory().resolve("body"), "fixed")));
         assertThat(edit.awaitExit()).as(edit::toString).isZero();
         succeeds("remove repairs 3 --yes");
         succeeds("release repairs 1");
@@ -202,13 +203,16 @@ class ReleasedClientsIT {
                 System.out.println("sent atomically " + sent.size());
                 mails.send("urgent", SendOptions.none().priority(9));
                 System.out.println("polled "
-                        + mails.poll(10, Duration.ZERO).stream().map(Message::payload).toList());
+                        + mails.poll(10, Duration.ZERO).stream()
+                                .map(Message::payload)
+                                .toList());
 
                 try (Worker worker = jobs.subscribe(WorkerOptions.of(1).name("mailer"), delivery -> {
                     System.out.println("worker " + jobs.consumers().get(0).name() + " has " + delivery.payload());
                     delivery.reject("broken");
                 })) {
-                    System.out.println("moved " + client.queue("jobs-dead", PayloadCodec.string()).take());
+                    System.out.println("moved "
+                            + client.queue("jobs-dead", PayloadCodec.string()).take());
                 }
 
                 RaftQueue<String> repairs = client.queue("repairs", PayloadCodec.string());

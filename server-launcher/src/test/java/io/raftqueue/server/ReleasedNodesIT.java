@@ -187,7 +187,8 @@ class ReleasedNodesIT {
         cluster.start(2, ReleasedJars.of("740f17c7"));
         cluster.awaitFormed();
 
-        NodeProcess client = processes.start(cluster.httpAddress(2), Launch.plain().running(Level7Program.class));
+        NodeProcess client =
+                processes.start(cluster.httpAddress(2), Launch.plain().running(Level7Program.class));
 
         assertThat(client.awaitExit()).as(client::toString).isZero();
         assertThat(client.out().stream().skip(1)).containsExactlyElementsOf(Level7Program.EXPECTED);
