@@ -66,7 +66,8 @@ class ProviderConfiguration {
 
     @Bean
     @Conditional(NodeMode.class)
-    RaftNode raftQueueNode(RaftQueueProperties properties, ObjectProvider<SslBundles> bundles)
+    RaftNode raftQueueNode(
+            RaftQueueProperties properties, ElectionTimeoutBinder election, ObjectProvider<SslBundles> bundles)
             throws InterruptedException {
         if (properties.temporary()) {
             return temporaryNode(properties);
@@ -97,6 +98,7 @@ class ProviderConfiguration {
             Optional.ofNullable(properties.bindAddress())
                     .filter(StringUtils::hasText)
                     .ifPresent(node::bindAddress);
+            election.timeout().ifPresent(node::electionTimeout);
             tls(properties, bundles).ifPresent(node::tls);
             return node.start();
         } catch (IllegalArgumentException | IllegalStateException e) {

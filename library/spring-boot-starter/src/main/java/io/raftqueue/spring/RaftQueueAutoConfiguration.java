@@ -49,6 +49,12 @@ public class RaftQueueAutoConfiguration {
         return new QueueSettingsBinder();
     }
 
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ElectionTimeoutBinder raftQueueElectionTimeoutBinder() {
+        return new ElectionTimeoutBinder();
+    }
+
     /** @param properties binding them has filled {@code settings} */
     @Bean
     @ConditionalOnMissingBean

@@ -94,6 +94,14 @@ class ModesTest {
     }
 
     @Test
+    void electionTimeoutReachesTheNode() throws Exception {
+        String data = "raftqueue.directory=" + directory.resolve("alone");
+        assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.election-timeout=5ms"))
+                .hasStackTraceContaining("electionTimeout is 5ms: it must be 250ms to 30s");
+        assertRoundTrip(applications.start(Greetings.class, data, "raftqueue.election-timeout=3s"));
+    }
+
+    @Test
     void aNodeKeepsItsMessagesOverARestart() throws Exception {
         String data = "raftqueue.directory=" + directory.resolve("alone");
         try (var first = applications.start(Greetings.class, data, "raftqueue.listener.enabled=false")) {

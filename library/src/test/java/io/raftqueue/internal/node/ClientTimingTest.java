@@ -1,0 +1,118 @@
+package io.raftqueue.internal.node;
+
+import static io.raftqueue.internal.node.SingleNodeFixture.runOnNewThread;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.time.ManualClock;
+import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.StubServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** When a client fails over, backs off and gives up: the real client and sockets, on a clock that the test advances. */
+@Timeout(180)
+class ClientTimingTest {
+    private final ManualClock clock = new ManualClock();
+    private final SingleNodeFixture healthy = new SingleNodeFixture();
+    private final HttpAdapter http =
+            HttpAdapter.builder(healthy.node).address("localhost:0").start();
+    private final StubServer frozen = StubServer.withRule((connection, request) -> StubServer.NO_RESPONSE);
+    private ConnectedClient client;
+
+    @AfterEach
+    void close() {
+        Future<Boolean> closed = closeClient();
+        await().until(() -> {
+            clock.advance(ofSeconds(1));
+            return closed.isDone();
+        });
+        frozen.close();
+        http.close();
+        healthy.close();
+    }
+
+    private Future<Boolean> closeClient() {
+        return runOnNewThread(() -> {
+            client.close();
+            return true;
+        });
+    }
+
+    private CompletableFuture<?> send(Duration timeout, String... servers) {
+        client = new ConnectedClient(
+                ServerAddresses.parse(List.of(servers)).all(), null, () -> null, timeout, 1_000, 4_000, clock);
+        return client.queue("orders", PayloadCodec.string()).sendAsync("order");
+    }
+
+    /** The timeout restarts with each step of a request, so the clock must not advance before the last step. */
+    private void awaitWaitForResponse() {
+        String prefix = "raftqueue-"
+                + client.queue("orders", PayloadCodec.string()).node().id() + "-http";
+        await().until(() -> Thread.getAllStackTraces().entrySet().stream()
+                .filter(thread -> thread.getKey().getName().startsWith(prefix))
+                .flatMap(thread -> Stream.of(thread.getValue()))
+                .anyMatch(frame -> frame.getClassName().endsWith(".ResponseHead")));
+    }
+
+    @Test
+    void refusedConnectionFailsOverWithoutDelay() {
+        CompletableFuture<?> sent = send(ofSeconds(10), "localhost:" + FreePorts.one(), http.address());
+
+        await().until(sent::isDone);
+
+        assertThat(sent).isCompleted();
+    }
+
+    @Test
+    void silentServerIsAbandonedAfterTwoSeconds() {
+        CompletableFuture<?> sent = send(ofSeconds(10), frozen.address(), http.address());
+        awaitWaitForResponse();
+
+        clock.advanceToDeadlineIn(ofSeconds(2));
+
+        await().until(sent::isDone);
+        assertThat(sent).isCompleted();
+        assertThat(healthy.queue().poll()).isEqualTo("order");
+    }
+
+    @Test
+    void callToASilentServerFailsAtItsDeadline() {
+        CompletableFuture<?> sent = send(ofSeconds(1), frozen.address());
+        awaitWaitForResponse();
+
+        clock.advance(ofMillis(980));
+        assertThat(sent).isNotDone();
+        clock.advance(ofMillis(40));
+
+        await().until(sent::isDone);
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+
+    @Test
+    void closeWaitsSixSecondsForCallsInFlight() {
+        CompletableFuture<?> sent = send(ofSeconds(60), frozen.address());
+        awaitWaitForResponse();
+        Future<Boolean> closed = closeClient();
+
+        clock.awaitDeadlineIn(ofSeconds(6));
+        assertThat(sent).isNotDone();
+        clock.advance(ofSeconds(6));
+
+        await().until(() -> closed.isDone() && sent.isDone());
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+    }
+}

@@ -1,0 +1,131 @@
+package io.raftqueue.internal.node;
+
+import static io.raftqueue.internal.node.SingleNodeFixture.runOnNewThread;
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.time.ManualClock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** When a worker extends, retries, interrupts and gives up: the real worker and node, on a clock that the test advances. */
+@Timeout(180)
+class WorkerTimingTest {
+    /** Lease checks are aligned to multiples of their interval, so the clock starts at one. */
+    private final ManualClock clock = new ManualClock(0);
+
+    private final InMemoryReplica replica = new InMemoryReplica(SingleNodeFixture.options(1_000), clock);
+    private final ReplicatedNode node = ReplicatedNode.withBackend(replica.options(), clock, options -> replica);
+    private final RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
+
+    private final CompletableFuture<Delivery<String>> started = new CompletableFuture<>();
+    private final CountDownLatch finish = new CountDownLatch(1);
+    private final CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
+
+    @AfterEach
+    void close() {
+        finish.countDown();
+        node.crash();
+    }
+
+    /** Starts a worker, and returns when its handler runs. The handler ends on {@link #finish} or an interrupt. */
+    private Worker startHandler(WorkerOptions options) {
+        queue.send("slow");
+        Worker worker = queue.subscribe(options.prefetch(0), delivery -> {
+            started.complete(delivery);
+            try {
+                finish.await();
+            } catch (InterruptedException e) {
+                interrupted.complete(true);
+                throw e;
+            }
+        });
+        await().until(started::isDone);
+        return worker;
+    }
+
+    private static Future<Boolean> closeOnNewThread(AutoCloseable closeable) {
+        return runOnNewThread(() -> {
+            closeable.close();
+            return true;
+        });
+    }
+
+    private long acked() {
+        return node.queueStats("orders").acked();
+    }
+
+    @Test
+    void shortestLeaseIsExtendedWhileMostOfItRemains() {
+        queue.configure(settings -> settings.lease(ofSeconds(1)));
+        startHandler(WorkerOptions.of(1));
+
+        for (int check = 1; check <= 12; check++) {
+            clock.advanceToDeadlineIn(ofMillis(250));
+            await("the lease after " + clock.elapsed())
+                    .untilAsserted(
+                            () -> assertThat(started.join().leaseRemaining()).isGreaterThan(ofMillis(600)));
+        }
+    }
+
+    @Test
+    void handlerIsInterruptedAtMaxRun() {
+        startHandler(WorkerOptions.of(1).maxRun(ofSeconds(3)).interruptAtMaxRun(true));
+
+        clock.advanceToDeadlineIn(ofSeconds(1));
+        clock.advanceToDeadlineIn(ofSeconds(1));
+        assertThat(interrupted).isNotDone();
+        clock.advanceToDeadlineIn(ofSeconds(1));
+
+        await().until(interrupted::isDone);
+    }
+
+    @Test
+    void failedAckIsRetriedAfter200Milliseconds() {
+        startHandler(WorkerOptions.of(1)).pause();
+        replica.failingSettlements.set(1);
+        finish.countDown();
+
+        clock.awaitDeadlineIn(ofMillis(200));
+        assertThat(acked()).isZero();
+        clock.advance(ofMillis(200));
+
+        await().until(() -> acked() == 1);
+    }
+
+    @Test
+    void closingInterruptsAHandlerAtTheDrainTimeout() {
+        startHandler(WorkerOptions.of(1).drain(ofSeconds(7)));
+        Future<Boolean> closed = closeOnNewThread(node);
+
+        clock.awaitDeadlineIn(ofSeconds(7));
+        assertThat(interrupted).isNotDone();
+        clock.advance(ofSeconds(7));
+
+        await().until(() -> interrupted.isDone() && closed.isDone());
+    }
+
+    @Test
+    void closingEndsAsSoonAsTheLastHandlerIsAcknowledged() {
+        Future<Boolean> closed =
+                closeOnNewThread(startHandler(WorkerOptions.of(1).drain(ofSeconds(7))));
+
+        clock.awaitDeadlineIn(ofSeconds(7));
+        finish.countDown();
+
+        await().until(closed::isDone);
+        assertThat(acked()).isEqualTo(1);
+        assertThat(interrupted).isNotDone();
+    }
+}
