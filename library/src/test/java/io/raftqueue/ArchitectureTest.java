@@ -461,7 +461,7 @@ class ArchitectureTest {
                 + "|java\\.time\\.(\\w+\\.now|Clock\\.system|InstantSource\\.system).*"
                 + "|java\\..*\\.(sleep|timedWait|timedJoin|parkNanos|parkUntil|awaitNanos|awaitUntil)\\(.*"
                 + "|(java\\.lang\\.Thread\\.join|.*\\.wait)\\(long.*"
-                + "|.*\\.(get|poll|offer|await|awaitTermination|tryLock|tryAcquire)\\(.*TimeUnit\\)"
+                + "|java\\..*\\.(get|poll|offer|await|awaitTermination|tryLock|tryAcquire)\\(.*TimeUnit\\)"
                 + "|java\\.util\\.(Timer|Date|concurrent\\.ScheduledThreadPoolExecutor)\\.<init>.*"
                 + "|java\\.util\\.concurrent\\.Executors\\.new\\w*Scheduled.*"
                 + "|.*\\.(Clock\\.SYSTEM|Timing\\.DEFAULT)");

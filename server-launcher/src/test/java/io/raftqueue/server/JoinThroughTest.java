@@ -114,6 +114,7 @@ class JoinThroughTest {
                 peer,
                 List.of(),
                 List.of(),
+                null,
                 new SecuritySettings(both, null, 0, new ClientCredentials(certificate, null)));
         var rejections = new LinkedBlockingQueue<String>();
         try (RaftNode first = RaftNode.builder()

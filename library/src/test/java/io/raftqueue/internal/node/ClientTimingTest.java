@@ -7,7 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.ClosedException;
+import io.raftqueue.NoLeaderException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.httpclient.ServerAddresses;
@@ -82,7 +83,9 @@ class ClientTimingTest {
         CompletableFuture<?> sent = send(ofSeconds(10), frozen.address(), http.address());
         awaitWaitForResponse();
 
-        clock.advanceToDeadlineIn(ofSeconds(2));
+        clock.advance(ofMillis(1_990));
+        assertThat(sent).isNotDone();
+        clock.advance(ofMillis(110)); // the request also gets a few milliseconds for its upload
 
         await().until(sent::isDone);
         assertThat(sent).isCompleted();
@@ -99,7 +102,7 @@ class ClientTimingTest {
         clock.advance(ofMillis(40));
 
         await().until(sent::isDone);
-        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(NoLeaderException.class);
     }
 
     @Test
@@ -113,6 +116,6 @@ class ClientTimingTest {
         clock.advance(ofSeconds(6));
 
         await().until(() -> closed.isDone() && sent.isDone());
-        assertThatThrownBy(sent::join).hasCauseInstanceOf(OutcomeUnknownException.class);
+        assertThatThrownBy(sent::join).hasCauseInstanceOf(ClosedException.class);
     }
 }

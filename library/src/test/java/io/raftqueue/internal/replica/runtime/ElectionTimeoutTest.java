@@ -18,11 +18,10 @@ class ElectionTimeoutTest {
     @CsvSource({"250, 50", "1000, 200", "30000, 200"})
     void raftTimeoutsFollowTheOption(long millis, long heartbeatMillis, @TempDir Path directory) {
         Duration timeout = Duration.ofMillis(millis);
-        try (var cluster = new ReplicasFixture(directory, 1)) {
-            cluster.startAt(1, builder -> builder.bootstrap().electionTimeout(timeout));
+        try (var cluster = new ReplicasFixture(directory, 1, builder -> builder.electionTimeout(timeout))) {
 
-            ConsensusOptions options = CoreProbe.environment(cluster.replica(1).core)
-                    .consensus();
+            ConsensusOptions options =
+                    CoreProbe.environment(cluster.replica(1).core).consensus();
             assertThat(options.electionTimeoutMin()).isEqualTo(timeout);
             assertThat(options.electionTimeoutMax()).isEqualTo(timeout.multipliedBy(2));
             assertThat(options.quorumTimeout()).isEqualTo(timeout.multipliedBy(2));
