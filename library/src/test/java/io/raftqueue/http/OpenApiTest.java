@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.Delivery;
+import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.internal.node.SingleNodeFixture;
+import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.simulation.SampleSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -121,6 +124,14 @@ class OpenApiTest {
         RawHttp.once(http.address(), "PUT /queues/failed", "{\"fifo\":true}");
         RawHttp.once(http.address(), "PUT /queues/full", """
                 {"rateLimit":"1/s","maxLeased":1,"deadLetterQueue":"failed","maxMessageBytes":9,"fifo":true,"labels":{"a":"b"}}""");
+        for (QueueSetting setting : QueueSetting.ALL) {
+            if (setting.optional() && setting.kind() != QueueSetting.Kind.TEXT) {
+                RawHttp.once(
+                        http.address(),
+                        "PUT /queues/full",
+                        "{\"" + setting.name() + "\":" + SettingsJson.value(setting, SampleSettings.of(setting)) + "}");
+            }
+        }
         RawHttp.once(http.address(), "POST /queues/orders/messages?name=a&priority=1", "urgent");
         JsonNode queue = json("/queues/orders");
         assertThat(names(schemas.path("Queue").path("properties"))).isEqualTo(names(queue));

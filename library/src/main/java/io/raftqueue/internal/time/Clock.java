@@ -40,12 +40,5 @@ public interface Clock {
     void parkUntil(long deadline);
 
     /** Pauses this thread until the deadline. */
-    default void sleepUntil(long deadline) throws InterruptedException {
-        while (deadline - nanoTime() > 0) {
-            parkUntil(deadline);
-            if (Thread.interrupted()) {
-                throw new InterruptedException();
-            }
-        }
-    }
+    void sleepUntil(long deadline) throws InterruptedException;
 }

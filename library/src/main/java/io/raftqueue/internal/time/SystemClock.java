@@ -50,4 +50,9 @@ final class SystemClock implements Clock {
     public void parkUntil(long deadline) {
         LockSupport.parkNanos(deadline - nanoTime());
     }
+
+    @Override
+    public void sleepUntil(long deadline) throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(deadline - nanoTime());
+    }
 }

@@ -139,6 +139,13 @@ public final class ManualClock implements Clock {
         pause(deadline, () -> LockSupport.parkNanos(POLL_NANOS));
     }
 
+    @Override
+    public void sleepUntil(long deadline) throws InterruptedException {
+        while (deadline - now > 0) {
+            pause(deadline, () -> NANOSECONDS.sleep(POLL_NANOS));
+        }
+    }
+
     private interface Pause<E extends Exception> {
         void run() throws E;
     }
