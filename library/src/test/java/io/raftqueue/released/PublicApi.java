@@ -106,7 +106,12 @@ public final class PublicApi {
     private static SortedSet<String> of(ClassLoader loader, List<String> names) throws ClassNotFoundException {
         SortedSet<String> lines = new TreeSet<>();
         for (String name : names) {
-            Class<?> type = Class.forName(name, false, loader);
+            Class<?> type;
+            try {
+                type = Class.forName(name, false, loader);
+            } catch (NoClassDefFoundError needsAnOptionalLibrary) {
+                continue; // such as Jackson 3. If the class was released, missing() reports it.
+            }
             if (isReachable(type)) {
                 describe(type, lines);
             }

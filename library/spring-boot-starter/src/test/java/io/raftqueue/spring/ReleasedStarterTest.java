@@ -38,10 +38,7 @@ class ReleasedStarterTest {
 
     @Test
     void releasedApiIsUnchanged() throws Exception {
-        // The release documents that the records of its properties gain components. Their accessors stay.
-        List<String> released = recorded("starter-api.txt").stream()
-                .filter(line -> !line.matches("\\S+\\.RaftQueueProperties\\S* (new|has the components )\\(.*"))
-                .toList();
+        List<String> released = recorded("starter-api.txt");
         SortedSet<String> current = PublicApi.ofModule(QueueTemplate.class);
 
         assertThat(PublicApi.missing(released, current))
