@@ -466,6 +466,16 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         }
     }
 
+    /** Fails the log if another program has deleted or replaced one of its files. Call it regularly. */
+    public void checkFiles() {
+        try {
+            // An operator may free space by deleting the reserve, and a summary is rebuilt at the next start.
+            parts.disk.checkFilesInUse(name -> !name.equals(DiskReserve.NAME) && !name.endsWith(SegmentSummary.SUFFIX));
+        } catch (IOException e) {
+            throw gate.fail("checking the files", e);
+        }
+    }
+
     public @Nullable Throwable failure() {
         return gate.cause();
     }

@@ -7,7 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Measures the free disk space twice a second, off the Raft thread. Any thread may read the result. */
+/**
+ * Measures the free disk space and checks that the log's files still exist, twice a second and off the Raft thread. Any
+ * thread may read the result.
+ */
 final class DiskWatch {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Debounces reports: at the watermark, every take or send may flip the state. */
@@ -36,6 +39,7 @@ final class DiskWatch {
             background.execute(() -> {
                 try {
                     stats = log.disk();
+                    log.checkFiles();
                 } finally {
                     checking = false;
                 }

@@ -2,6 +2,7 @@ package io.raftqueue.internal.log.disk;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,12 @@ public interface DiskDirectory extends AutoCloseable {
 
     /** Deletes a file, if it exists. */
     void delete(String name) throws IOException;
+
+    /**
+     * Throws if another program has deleted or replaced one of the selected files that this process uses. One call may
+     * check only some of them, and the next one continues. A directory that no other program can reach checks nothing.
+     */
+    default void checkFilesInUse(Predicate<String> selected) throws IOException {}
 
     /** The names of all files, sorted. */
     List<String> list() throws IOException;

@@ -11,6 +11,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,12 +23,14 @@ public final class NioDirectory implements DiskDirectory {
 
     private final boolean posix;
     private final DirectoryLock lock;
+    private final FilesInUse inUse;
 
     private NioDirectory(Path path) throws IOException {
         this.path = path;
         this.store = Files.getFileStore(path);
         this.posix = store.supportsFileAttributeView("posix");
         this.lock = new DirectoryLock(path, posix);
+        this.inUse = new FilesInUse(path);
     }
 
     /** Opens the directory. Creates it and its parents if they are missing. */
@@ -69,20 +72,24 @@ public final class NioDirectory implements DiskDirectory {
             throw DiskErrors.translateOpenError(e);
         }
         try {
+            inUse.add(name);
             return NioFile.openNew(file);
         } catch (IOException e) {
-            Files.delete(file);
+            delete(name);
             throw DiskErrors.translateOpenError(e);
         }
     }
 
     @Override
     public DiskFile open(String name) throws IOException {
+        inUse.add(name);
         return NioFile.open(path.resolve(name));
     }
 
     @Override
     public void rename(String from, String to) throws IOException {
+        inUse.beginChange(from);
+        inUse.beginChange(to);
         try {
             Files.move(
                     path.resolve(from),
@@ -93,12 +100,26 @@ public final class NioDirectory implements DiskDirectory {
             throw new IOException("the file system of " + path + " cannot rename atomically; use a local one", e);
         } catch (IOException e) {
             throw DiskErrors.translateOpenError(e);
+        } finally {
+            inUse.endChange(from);
+            inUse.endChange(to);
         }
+        inUse.add(to);
     }
 
     @Override
     public void delete(String name) throws IOException {
-        Files.deleteIfExists(path.resolve(name));
+        inUse.beginChange(name);
+        try {
+            Files.deleteIfExists(path.resolve(name));
+        } finally {
+            inUse.endChange(name);
+        }
+    }
+
+    @Override
+    public void checkFilesInUse(Predicate<String> selected) throws IOException {
+        inUse.check(selected);
     }
 
     @Override

@@ -1,0 +1,100 @@
+package io.raftqueue.internal.log.disk;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The files of a directory that this process has opened or written, and not deleted. If another program deletes or
+ * replaces one, writes and fsync still succeed on its open handle, and everything in it is lost at the next start.
+ * Thread-safe.
+ */
+final class FilesInUse {
+    /** Bounds the cost of one check, because a large backlog has thousands of files. */
+    private static final int FILES_PER_CHECK = 64;
+
+    /** Compared by identity, so that a check can tell that this process has replaced the file meanwhile. */
+    private static final class Entry {
+        /** The inode, or null if the file system has no such key. */
+        final @Nullable Object key;
+
+        Entry(@Nullable Object key) {
+            this.key = key;
+        }
+    }
+
+    private final Path directory;
+    private final ConcurrentNavigableMap<String, Entry> files = new ConcurrentSkipListMap<>();
+    private volatile String lastChecked = "";
+
+    /** The files that this process is deleting or replacing. A reader may still open one, which must not add it again. */
+    @GuardedBy("this")
+    private final Set<String> changing = new HashSet<>();
+
+    FilesInUse(Path directory) {
+        this.directory = directory;
+    }
+
+    /** Call it after the file was opened, created or renamed to this name. */
+    synchronized void add(String name) throws IOException {
+        try {
+            if (!changing.contains(name) && !files.containsKey(name)) {
+                files.put(name, new Entry(keyOf(name)));
+            }
+        } catch (NoSuchFileException deletedMeanwhile) {
+            // An old file may be deleted while a reader opens it.
+        }
+    }
+
+    /** Call it before the file is deleted, renamed or replaced, and {@link #endChange} afterwards. */
+    synchronized void beginChange(String name) {
+        changing.add(name);
+        files.remove(name);
+    }
+
+    synchronized void endChange(String name) {
+        changing.remove(name);
+    }
+
+    /** Checks the next few of the selected files, and throws if one of them is gone. */
+    void check(Predicate<String> selected) throws IOException {
+        for (int left = Math.min(files.size(), FILES_PER_CHECK); left > 0; left--) {
+            Map.Entry<String, Entry> next = files.higherEntry(lastChecked);
+            next = next == null ? files.firstEntry() : next;
+            if (next == null) {
+                return;
+            }
+            String name = next.getKey();
+            lastChecked = name;
+            if (selected.test(name) && !exists(name, next.getValue()) && files.get(name) == next.getValue()) {
+                throw new IOException("another program has deleted or replaced the file " + name
+                        + ", which this node needs. Exclude the directory from cleanup jobs; if the file cannot be put"
+                        + " back, replace this member or restore a backup");
+            }
+        }
+    }
+
+    private boolean exists(String name, Entry entry) throws IOException {
+        try {
+            return Objects.equals(keyOf(name), entry.key);
+        } catch (NoSuchFileException e) {
+            return false;
+        }
+    }
+
+    private @Nullable Object keyOf(String name) throws IOException {
+        return Files.readAttributes(directory.resolve(name), BasicFileAttributes.class)
+                .fileKey();
+    }
+}

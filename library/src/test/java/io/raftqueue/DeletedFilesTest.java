@@ -1,0 +1,81 @@
+package io.raftqueue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Writes to an open file succeed after another program has deleted it, so the node has to look. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "an open file keeps its name")
+class DeletedFilesTest {
+    private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+    @TempDir
+    Path directory;
+
+    private RaftQueue<String> queue;
+
+    @BeforeEach
+    void start() {
+        queue = RaftQueue.builder(String.class)
+                .directory(directory)
+                .standalone()
+                .start();
+        queue.node().addListener(new NodeListener() {
+            @Override
+            public void failed(Throwable cause) {
+                failure.complete(cause);
+            }
+        });
+        queue.send("before");
+    }
+
+    @AfterEach
+    void close() {
+        queue.close();
+    }
+
+    private List<Path> files(String suffix) throws IOException {
+        try (Stream<Path> all = Files.list(directory)) {
+            return all.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+        }
+    }
+
+    private void assertNodeFails() throws Exception {
+        assertThat(failure.get(60, TimeUnit.SECONDS)).hasMessageContaining("another program has deleted or replaced");
+        assertThat(queue.node().status().ready()).isFalse();
+        assertThatThrownBy(() -> queue.send("after")).isInstanceOf(NodeFailedException.class);
+    }
+
+    @Test
+    void emptiedDirectoryFailsTheNode() throws Exception {
+        for (Path file : files("")) {
+            if (!file.toString().endsWith(".tmp")) { // the node may be about to rename it
+                Files.deleteIfExists(file);
+            }
+        }
+
+        assertNodeFails();
+    }
+
+    @Test
+    void segmentThatIsReplacedByItsCopyFailsTheNode() throws Exception {
+        Path segment = files(".seg").get(0);
+        Files.move(Files.copy(segment, directory.resolve("copy")), segment, StandardCopyOption.ATOMIC_MOVE);
+
+        assertNodeFails();
+    }
+}
