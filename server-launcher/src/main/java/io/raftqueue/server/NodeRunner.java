@@ -40,6 +40,7 @@ final class NodeRunner implements NodeListener {
     /** Runs until the node fails fatally. A signal ends the JVM independently of this method. */
     int run() {
         Shutdown shutdown = Shutdown.onSignal(this::close);
+        BufferedConsole.install();
         try {
             RunningNode started = RunningNode.start(settings, this);
             server = started;

@@ -1,14 +1,19 @@
 package io.raftqueue.server;
 
 import io.raftqueue.server.client.terminal.CommandFailure;
+import io.raftqueue.server.client.terminal.Signals;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes the node on SIGTERM and SIGINT. The hook halts the JVM so that the exit code is 0 instead of 143 or 130. */
+/**
+ * Closes the node on SIGTERM, SIGINT and SIGHUP. The hook halts the JVM so that the exit code is 0 instead of 143 or 130.
+ * SIGHUP keeps its code: nobody asked the node to stop, so a service manager should start it again.
+ */
 final class Shutdown {
     private static final Logger LOG = LoggerFactory.getLogger(Shutdown.class);
 
@@ -19,6 +24,7 @@ final class Shutdown {
 
     private final Runnable close;
     private volatile boolean exiting;
+    private volatile int exitCode;
 
     private Shutdown(Runnable close) {
         this.close = close;
@@ -32,6 +38,7 @@ final class Shutdown {
     static Shutdown onSignal(Runnable close) {
         var shutdown = new Shutdown(close);
         Runtime.getRuntime().addShutdownHook(new Thread(shutdown::runHook, "shutdown"));
+        Signals.onSignal(List.of("HUP"), shutdown::onHangup);
         Shutdown previous = LATEST.getAndSet(shutdown);
         if (previous != null) {
             previous.exiting();
@@ -44,10 +51,29 @@ final class Shutdown {
         exiting = true;
     }
 
+    private void onHangup(String signal) {
+        exitCode = Signals.exitCode(signal);
+        LOG.warn("received SIGHUP, as when the terminal closes: shutting down. Certificates and the access file are"
+                + " reloaded without a signal");
+        System.exit(exitCode);
+    }
+
     private void runHook() {
-        if (exiting) {
-            return;
+        boolean signalled = !exiting;
+        try {
+            if (signalled) {
+                closeInTime();
+            }
+            BufferedConsole.flushBeforeExit();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
+        if (signalled) {
+            Runtime.getRuntime().halt(exitCode);
+        }
+    }
+
+    private void closeInTime() throws InterruptedException {
         var closed = new CountDownLatch(1);
         var closer = new Thread(
                 () -> {
@@ -62,13 +88,8 @@ final class Shutdown {
                 "closer");
         closer.setDaemon(true);
         closer.start();
-        try {
-            if (!closed.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("still not closed after {} s: forcing exit, which loses no data", TIMEOUT.toSeconds());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!closed.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            LOG.warn("still not closed after {} s: forcing exit, which loses no data", TIMEOUT.toSeconds());
         }
-        Runtime.getRuntime().halt(0);
     }
 }

@@ -186,21 +186,28 @@ public final class NodeProcess implements AutoCloseable {
         signal("-CONT");
     }
 
+    /** Sends SIGHUP, like a closing terminal, and returns the exit code. */
+    int hangUp() throws IOException, InterruptedException {
+        assumeFalse(ignores(1), "a job under nohup ignores SIGHUP, and so do the processes it starts");
+        signal("-HUP");
+        return awaitExit();
+    }
+
     /** Sends SIGINT, like Ctrl-C, and returns the exit code. */
     int interrupt() throws IOException, InterruptedException {
-        assumeFalse(ignoresInterrupts(), "a job in the background ignores SIGINT, and so do the processes it starts");
+        assumeFalse(ignores(2), "a job in the background ignores SIGINT, and so do the processes it starts");
         signal("-INT");
         return awaitExit();
     }
 
     /** Checks the mask of ignored signals, if the OS exposes it. */
-    private static boolean ignoresInterrupts() throws IOException {
+    private static boolean ignores(int signal) throws IOException {
         Path status = Path.of("/proc/self/status");
         return Files.isReadable(status)
                 && Files.readAllLines(status).stream()
                         .filter(line -> line.startsWith("SigIgn:"))
                         .anyMatch(line ->
-                                (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 2) != 0);
+                                (Long.parseUnsignedLong(line.substring(7).strip(), 16) >>> (signal - 1) & 1) != 0);
     }
 
     private void signal(String signal) throws IOException, InterruptedException {

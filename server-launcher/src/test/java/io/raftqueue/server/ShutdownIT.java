@@ -1,15 +1,21 @@
 package io.raftqueue.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** SIGTERM and SIGINT shut a node down gracefully, with exit code 0, within ten seconds. */
 class ShutdownIT {
@@ -46,6 +52,46 @@ class ShutdownIT {
 
         assertThat(alone.interrupt()).isZero();
         assertThat(waiting.interrupt()).isZero();
+    }
+
+    @Test
+    @Tag("gate")
+    void hangupIsLoggedAndIsNoRequestedStop() throws Exception {
+        NodeProcess node =
+                processes.start("-leader -id=node01 -dir=./tmp/node01 -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), processes.freePort()));
+        node.awaitLine("node01 is leader of .*");
+
+        assertThat(node.hangUp()).isEqualTo(129);
+        assertThat(node.warnings()).singleElement().asString().contains("received SIGHUP");
+    }
+
+    /** The pipe holds 64 KiB on Linux, and is full before the node writes its first line. */
+    @Test
+    @Tag("gate")
+    @EnabledOnOs(OS.LINUX)
+    void nodeServesAndStopsWhileNobodyReadsItsLog(@TempDir Path directory) throws Exception {
+        Path pipe = directory.resolve("log");
+        assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor())
+                .isZero();
+        Launch plain = Launch.plain();
+        List<String> shell = List.of(
+                "sh", "-c", "exec 3<>\"$0\"; head -c 65536 /dev/zero >&3; exec \"$@\" >&3 2>&3", pipe.toString());
+        var launch = new Launch(shell, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint());
+        try (NodeProcess node = NodeProcess.start(
+                directory,
+                "-leader -id=node01 -dir=data -raddr=localhost:%d -haddr=localhost:%d"
+                        .formatted(processes.freePort(), processes.freePort()),
+                launch)) {
+            await().ignoreExceptions().until(() -> node.get("/readyz").status() == 200);
+
+            assertThat(node.post("/queues/orders/purge", "").status())
+                    .as("an audited request")
+                    .isLessThan(500);
+            assertThat(node.post("/send", ThreeNodeCluster.comment("stored")).status())
+                    .isEqualTo(201);
+            assertThat(node.terminate()).isZero();
+        }
     }
 
     @Test

@@ -30,12 +30,17 @@ public final class Signals {
      * @param listener receives the signal name, on a separate thread
      */
     public static void onSignal(Consumer<String> listener) {
+        onSignal(NAMES, listener);
+    }
+
+    /** Like {@link #onSignal(Consumer)}, for the signals of these names, such as {@code HUP}. */
+    public static void onSignal(List<String> names, Consumer<String> listener) {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
             Object ignored = handler.getField("SIG_IGN").get(null);
             var handle = signal.getMethod("handle", signal, handler);
-            for (String name : NAMES) {
+            for (String name : names) {
                 InvocationHandler invocationHandler = (proxy, method, arguments) -> switch (method.getName()) {
                     case "handle" -> {
                         listener.accept(name);
