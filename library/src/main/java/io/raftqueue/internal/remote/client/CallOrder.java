@@ -37,8 +37,29 @@ final class CallOrder {
 
     /** The latest call of a thread, or of one side of a queue. Earlier ones are resolved before it. */
     private static final class Latest {
-        int lane;
-        long sequence;
+        /** The lane and the sequence number. */
+        private final long[] position;
+
+        Latest() {
+            this(new long[2]);
+        }
+
+        Latest(long[] position) {
+            this.position = position;
+        }
+
+        int lane() {
+            return (int) position[0];
+        }
+
+        long sequence() {
+            return position[1];
+        }
+
+        void set(int lane, long sequence) {
+            position[0] = lane;
+            position[1] = sequence;
+        }
     }
 
     private static final class QueueCalls {
@@ -50,7 +71,10 @@ final class CallOrder {
     }
 
     private final List<Lane> lanes;
-    private final ThreadLocal<Latest> byThread = ThreadLocal.withInitial(Latest::new);
+
+    /** Holds no class of this library, or a container's pooled threads would pin the application's class loader. */
+    private final ThreadLocal<long[]> byThread = ThreadLocal.withInitial(() -> new long[2]);
+
     private final Map<String, QueueCalls> byQueue = new HashMap<>();
     private int sweepAt = 64;
 
@@ -63,11 +87,11 @@ final class CallOrder {
     }
 
     boolean hasPendingCallsOnThisThread() {
-        return isPending(byThread.get());
+        return isPending(new Latest(byThread.get()));
     }
 
     private boolean isPending(Latest call) {
-        return call.sequence > lanes.get(call.lane).resolved();
+        return call.sequence() > lanes.get(call.lane()).resolved();
     }
 
     /** Appends a call of the current thread to a lane, and returns that lane. */
@@ -77,14 +101,14 @@ final class CallOrder {
         QueueCalls queue = callsOf(command.queue());
         if (command instanceof DeliveryCommand.Extend) {
             lanes.get(0).add(call);
-            queue.extension.sequence = call.sequence;
+            queue.extension.set(0, call.sequence);
             return lanes.get(0);
         }
         ClientRole role = CommandChecks.role(command);
         predecessors.clear();
         // The client's own threads act for unrelated callers.
         if (!ClientThreads.isRequestThread()) {
-            predecessors.add(byThread.get());
+            predecessors.add(new Latest(byThread.get()));
         }
         if (role != ClientRole.RECEIVE) {
             predecessors.add(queue.producer);
@@ -97,12 +121,12 @@ final class CallOrder {
         int index = 0;
         Arrays.fill(dependencies, 0);
         if (role != ClientRole.SEND && isPending(queue.extension)) {
-            dependencies[0] = queue.extension.sequence;
+            dependencies[0] = queue.extension.sequence();
         }
         for (Latest earlier : predecessors) {
             if (isPending(earlier)) {
-                dependencies[earlier.lane] = Math.max(dependencies[earlier.lane], earlier.sequence);
-                index = Math.max(index, earlier.lane);
+                dependencies[earlier.lane()] = Math.max(dependencies[earlier.lane()], earlier.sequence());
+                index = Math.max(index, earlier.lane());
             }
         }
         boolean largeFetch = call.responseBytes >= LARGE_RESPONSE_BYTES;
@@ -110,7 +134,7 @@ final class CallOrder {
                 && role == ClientRole.RECEIVE
                 && queue.fetchesLarge
                 && now - queue.largeFetchAt < AFFINITY_NANOS) {
-            index = queue.consumer.lane;
+            index = queue.consumer.lane();
         }
         if (index == 0 && (largeFetch || call.size >= LARGE_REQUEST_BYTES)) {
             index = leastLoadedBulkLane();
@@ -129,8 +153,7 @@ final class CallOrder {
         Lane lane = lanes.get(index);
         lane.add(call);
         for (Latest latest : predecessors) {
-            latest.lane = index;
-            latest.sequence = call.sequence;
+            latest.set(index, call.sequence);
         }
         return lane;
     }
