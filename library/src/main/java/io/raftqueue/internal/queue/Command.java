@@ -29,6 +29,7 @@ public sealed interface Command
                 ClientCommand,
                 DeliveryCommand,
                 MoveDeadLetters,
+                ShortenDelays,
                 SendingCommand {
     /** Returns the name of the target queue. */
     String queue();

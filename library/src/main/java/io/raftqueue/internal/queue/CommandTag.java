@@ -49,7 +49,8 @@ enum CommandTag {
     CANCEL(32, 7, SendingCommand.Cancel::read),
     CONFIGURE_WITH_OPTIONS(33, 7, Command.Configure::readWithOptions),
     SET_LEASE(34, 7, DeliveryCommand.Extend::readExact),
-    MOVE_DEAD_LETTERS(35, 7, MoveDeadLetters::read);
+    MOVE_DEAD_LETTERS(35, 7, MoveDeadLetters::read),
+    SHORTEN_DELAYS(36, 8, ShortenDelays::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -345,6 +345,14 @@ public final class QueueState {
         return due == null ? null : due.name();
     }
 
+    /** Returns the commands that end all current delays earlier by this time, one for each queue that has any. */
+    public List<ShortenDelays> shortenDelays(long millis) {
+        return queues.all().stream()
+                .filter(queue -> queue.tracked.count(StoredState.DELAYED) > 0)
+                .map(queue -> ShortenDelays.of(queue, millis, appliedIndex))
+                .toList();
+    }
+
     /** Returns the cluster time at which the next lease or delay expires, or {@link Long#MAX_VALUE}. */
     public long nextDue() {
         return queues.nextDue();

@@ -81,6 +81,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     final Consensus consensus;
     final Membership membership;
     final ClusterWallClock wallClock = new ClusterWallClock(this);
+    private final ClockSteps clockSteps = new ClockSteps(this);
     final RestoreMarker restoreMarker;
     final DueDeliveries deliveries = new DueDeliveries(this);
     private long readyFrom;
@@ -161,6 +162,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         } else {
             consensus.advanceClock(now);
         }
+        clockSteps.onSample(sample);
         return sample;
     }
 
@@ -214,6 +216,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
         reads.onApplied(state().appliedIndex()); // completes reads that were held back
         failCallsIfRemoved();
         wallClock.tick(now);
+        clockSteps.tick(now);
         deliveries.tick(now);
         transfers.tick(now);
         snapshots.tick(now);

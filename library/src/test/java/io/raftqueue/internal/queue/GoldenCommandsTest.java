@@ -173,6 +173,13 @@ class GoldenCommandsTest {
         assertPinned("/golden/commands-v7.txt", batches);
     }
 
+    @Test
+    void level8CommandsKeepTheirBytes() {
+        assertPinned(
+                "/golden/commands-v8.txt",
+                Map.of("shorten-delays", batch(8, new ShortenDelays("orders", 60_000, 300, 77))));
+    }
+
     private static Map<String, Command> level7Sends() {
         var named = new MessageBody(new byte[0], "text/plain", Map.of(":name", "n", ":priority", "5"), 0, null);
         var replacing = new OutgoingMessage(named, 1_000, -1, new Scheduling(5, Scheduling.OnName.REPLACE, true));
@@ -247,7 +254,8 @@ class GoldenCommandsTest {
                                 "/golden/commands-v1.txt",
                                 "/golden/commands-v5.txt",
                                 "/golden/commands-v6.txt",
-                                "/golden/commands-v7.txt")
+                                "/golden/commands-v7.txt",
+                                "/golden/commands-v8.txt")
                         .stream()
                         .flatMap(bytes -> CommandCodec.decode(bytes).commands().stream())
                         .map(Object::getClass))

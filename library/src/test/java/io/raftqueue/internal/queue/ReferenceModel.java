@@ -684,6 +684,19 @@ final class ReferenceModel {
                 rewrite.rewritten().forEach(item -> rewrite(queue, item));
             }
             return new Result.Done();
+        } else if (command instanceof ShortenDelays shorten) {
+            for (Message message : queue.messages.values()) {
+                if (message.state == StoredState.DELAYED
+                        && message.id < shorten.belowId()
+                        && message.entry < shorten.belowEntry()) {
+                    message.until -= shorten.millis();
+                    if (message.until <= time) {
+                        message.state = StoredState.READY;
+                        message.until = 0;
+                    }
+                }
+            }
+            return new Result.Done();
         } else if (command instanceof DeliveryCommand.PassTime) {
             return new Result.Done();
         }

@@ -561,7 +561,10 @@ class StateModelTest {
                 case 26 -> new DeliveryCommand.Requeue(queue, random.nextInt(2) * anyId(queue), 1 + random.nextInt(3));
                 case 27 -> new DeliveryCommand.Delete(queue, anyId(queue), random.nextBoolean());
                 case 28 -> random.nextInt(4) == 0 ? new DeliveryCommand.PurgeDead(queue) : rewrite(queue);
-                case 29 -> new DeliveryCommand.PassTime(queue);
+                case 29 ->
+                    random.nextBoolean()
+                            ? new DeliveryCommand.PassTime(queue)
+                            : new ShortenDelays(queue, random.nextInt(100), anyId(queue), index);
                 case 39 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
                 case 49 -> new DeliveryCommand.RequeueEdited(queue, anyDeadId(queue), message());
                 case 30, 31, 32, 33 -> new Command.SendAll(queue, List.of(message(), message(), message()));

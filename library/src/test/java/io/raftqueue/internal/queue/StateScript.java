@@ -219,6 +219,9 @@ final class StateScript implements Changes {
             case "remove" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]));
             case "removedead" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]), true);
             case "purgedead" -> new DeliveryCommand.PurgeDead(queue);
+            case "shorten" ->
+                new ShortenDelays(
+                        queue, 1_000 * Long.parseLong(words[2]), Long.parseLong(words[3]), Long.parseLong(words[4]));
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "client" ->
                 new ClientCommand(

@@ -1,0 +1,104 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.runtime.ReplicasFixture;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** To a node, the sleep of its machine is a forward step of the wall clock alone. */
+@Tag("deterministic")
+class MachineSleepTest {
+    private static final long HOUR = 3_600_000;
+
+    private NodeScenario scenario = new NodeScenario(1);
+
+    private Result apply(Command command) {
+        return scenario.awaitResult(scenario.submit(scenario.leader(), command, 30));
+    }
+
+    private void send(String queue, long delay, long timeToLive) {
+        var message = new SendingCommand.OutgoingMessage(ReplicasFixture.body("a"), delay, timeToLive);
+        apply(new SendingCommand.SendEach(queue, List.of(message)));
+    }
+
+    private int take(String queue) {
+        return ((Result.Taken) apply(new Command.Take(queue, 10))).count();
+    }
+
+    private void stepClock(long millis, int secondsAfter) {
+        scenario.leader().wallClockOffset += millis;
+        scenario.advance(secondsAfter);
+    }
+
+    @Test
+    void delaysFallDueAndNothingExpires() {
+        send("reports", 2 * HOUR, -1);
+        send("codes", -1, 300_000);
+        send("jobs", -1, -1);
+        apply(new DeliveryCommand.Lease("jobs", 1, 0, 300_000, 5, null));
+
+        stepClock(8 * HOUR, 12);
+
+        assertThat(take("reports")).isEqualTo(1);
+        assertThat(take("codes")).as("a message with a TTL").isEqualTo(1);
+        assertThat(take("jobs")).as("a leased message").isZero();
+    }
+
+    @Test
+    void longerDelayIsShortenedByEachSleep() {
+        send("reports", 8 * HOUR + 60_000, -1);
+
+        stepClock(5 * HOUR, 2);
+        stepClock(3 * HOUR, 40);
+        assertThat(take("reports")).isZero();
+        scenario.advance(20);
+
+        assertThat(take("reports")).isEqualTo(1);
+    }
+
+    @Test
+    void delayThatBeginsAfterWakingKeepsItsLength() {
+        send("reports", HOUR, -1);
+        stepClock(8 * HOUR, 0);
+        send("reports", HOUR, -1);
+        scenario.advance(12);
+
+        assertThat(take("reports")).isEqualTo(1);
+    }
+
+    @Test
+    void stepThatIsTakenBackHasNoEffect() {
+        send("reports", HOUR, -1);
+
+        stepClock(8 * HOUR, 5);
+        stepClock(-8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+
+    @Test
+    void correctionOfASlowClockHasNoEffect() {
+        send("reports", HOUR, -1);
+
+        stepClock(-8 * HOUR, 15);
+        stepClock(8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+
+    @Test
+    void stepOfOneMemberOfThreeHasNoEffect() {
+        scenario = new NodeScenario(3);
+        send("reports", HOUR, -1);
+
+        stepClock(8 * HOUR, 15);
+
+        assertThat(take("reports")).isZero();
+    }
+}
