@@ -57,7 +57,7 @@
     <failsafe.runOrder>alphabetical</failsafe.runOrder>
 
     <!-- C2 takes half of the CPU time of a short test and gains nothing. Campaigns and benchmarks run with it, as users do. -->
-    <argLine>-XX:TieredStopAtLevel=1</argLine>
+    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
 
     <!-- A test that hangs fails after test.timeout with a thread dump, even if it ignores interrupts. The other two, in
          seconds, are for a test JVM that hangs between classes. -->

@@ -10,10 +10,12 @@ import javax.management.MBeanServerConnection;
 import javax.management.ObjectName;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** JMX over RMI, as JConsole uses it, through the serial filter of the launcher. */
+@Tag("gate")
 class JmxIT {
     @RegisterExtension
     final Processes processes = new Processes();

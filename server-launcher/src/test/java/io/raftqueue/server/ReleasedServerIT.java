@@ -14,10 +14,12 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Checks that scripts, dashboards and clients written for an earlier release still work with this build. */
+@Tag("compatibility")
 class ReleasedServerIT {
     private static final Path RECORDED = Path.of("../library/src/test/resources/released");
 
