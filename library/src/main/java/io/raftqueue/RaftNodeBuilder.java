@@ -1,6 +1,7 @@
 package io.raftqueue;
 
 import io.raftqueue.NodeOptions.Begin;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.replica.runtime.Timing;
 import io.raftqueue.internal.text.HostPort;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * consistent with that data, so the same code works for the first start and for restarts.
  */
 public final class RaftNodeBuilder {
+    private static final long MIN_HEAP_BYTES = 16 << 20;
+
     private static final int MAX_BATCH_BYTES = 64 << 20;
     private static final String DEFAULT_ID = "node01";
 
@@ -37,6 +40,7 @@ public final class RaftNodeBuilder {
     private @Nullable String httpAddress;
     private @Nullable Duration timeout;
     private @Nullable Duration electionTimeout;
+    private @Nullable Long maxHeapBytes;
     private @Nullable Integer maxMessageBytes;
     private @Nullable Integer maxBatchBytes;
     private @Nullable Long diskWatermarkBytes;
@@ -176,6 +180,25 @@ public final class RaftNodeBuilder {
         return this;
     }
 
+    /**
+     * Sets how much of the heap this node may count on, in bytes: at least 16 MiB, and by default the JVM's maximum.
+     * The node derives its memory limits from this size, and rejects a send with an {@link OverloadedException} rather
+     * than exceed them. Every member holds the whole state, so use the same value on every node.
+     *
+     * <p>Without it, sends that take heap are also rejected while the heap is nearly full after garbage collection.
+     * That is a last resort, which leaves the application little room.
+     *
+     * @since 0.4.0
+     */
+    public RaftNodeBuilder maxHeapBytes(long bytes) {
+        if (bytes < MIN_HEAP_BYTES) {
+            throw new IllegalArgumentException(
+                    "maxHeapBytes is " + bytes + ": it must be at least " + MIN_HEAP_BYTES + " (16 MiB)");
+        }
+        this.maxHeapBytes = SetterChecks.once("maxHeapBytes", this.maxHeapBytes, bytes);
+        return this;
+    }
+
     /** Sets the maximum payload size in bytes: at most 16 MiB, 1 MiB by default. Use the same value on every node. */
     public RaftNodeBuilder maxMessageBytes(int bytes) {
         this.maxMessageBytes = SetterChecks.once(
@@ -273,8 +296,11 @@ public final class RaftNodeBuilder {
      */
     public RaftNode start() {
         NodeOptions options = options();
+        HeapBudget heap = HeapBudget.ofThisProcess();
         ReplicatedNode node = ReplicatedNode.start(
-                options, electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout));
+                options,
+                electionTimeout == null ? Timing.DEFAULT : new Timing(Clock.SYSTEM, electionTimeout),
+                maxHeapBytes == null ? heap : heap.limitedTo(maxHeapBytes));
         if (tracing != null) {
             node.tracing(tracing);
         }

@@ -106,6 +106,16 @@ public final class RaftQueueBuilder<T> {
         return this;
     }
 
+    /**
+     * See {@link RaftNodeBuilder#maxHeapBytes}.
+     *
+     * @since 0.4.0
+     */
+    public RaftQueueBuilder<T> maxHeapBytes(long bytes) {
+        node.maxHeapBytes(bytes);
+        return this;
+    }
+
     /** See {@link RaftNodeBuilder#diskWatermarkBytes}. */
     public RaftQueueBuilder<T> diskWatermarkBytes(long bytes) {
         node.diskWatermarkBytes(bytes);

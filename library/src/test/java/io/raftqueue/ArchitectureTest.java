@@ -44,9 +44,14 @@ class ArchitectureTest {
 
     private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
 
-    /** The uses of real time that remain, as class and member: defaults, and the lifetime of threads. */
+    /** The uses of real time that remain, as class and member: defaults, the lifetime of threads, and waiting for memory. */
     private static final Set<String> REAL_TIME = Set.of(
-            "Timing SYSTEM", "Timing DEFAULT", "ReplicaStack join", "ReplicaStack awaitTermination", "Handoff poll");
+            "Timing SYSTEM",
+            "Timing DEFAULT",
+            "ReplicaStack join",
+            "ReplicaStack awaitTermination",
+            "Handoff poll",
+            "Supervisor sleep");
 
     static final JavaClasses CLASSES = new ClassFileImporter()
             .importUrl(RaftQueue.class.getProtectionDomain().getCodeSource().getLocation());
@@ -80,6 +85,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "net..",
+                        INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",
                         INTERNAL + "tls..",
@@ -108,6 +114,7 @@ class ArchitectureTest {
                 rule(
                         REPLICA + ".call..",
                         API,
+                        INTERNAL + "lifecycle..",
                         INTERNAL + "heap..",
                         INTERNAL + "text..",
                         INTERNAL + "queue..",
@@ -132,6 +139,8 @@ class ArchitectureTest {
                         REPLICA,
                         TIME,
                         API,
+                        INTERNAL + "lifecycle..",
+                        INTERNAL + "text..",
                         INTERNAL + "heap..",
                         INTERNAL + "tls..",
                         INTERNAL + "wire..",
@@ -193,7 +202,13 @@ class ArchitectureTest {
                         "javax.crypto..",
                         "javax.net.ssl..",
                         "org.slf4j.."),
-                rule(INTERNAL + "node.async..", API, INTERNAL + "text..", "org.slf4j.."),
+                rule(
+                        INTERNAL + "node.async..",
+                        API,
+                        INTERNAL + "lifecycle..",
+                        REPLICA + ".call..",
+                        INTERNAL + "text..",
+                        "org.slf4j.."),
                 rule(
                         INTERNAL + "node.fetch..",
                         TIME,
@@ -210,6 +225,7 @@ class ArchitectureTest {
                         INTERNAL + "node.worker..",
                         TIME,
                         API,
+                        INTERNAL + "heap..",
                         INTERNAL + "node.async..",
                         INTERNAL + "lifecycle..",
                         INTERNAL + "net..",

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
@@ -20,16 +21,29 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.util.unit.DataSize;
 
 /**
- * Binds {@code raftqueue.queues.NAME.*} from the library's table of settings, because
- * {@link RaftQueueProperties.Queue} is released and gains no components. It takes part in the binding of
- * {@link RaftQueueProperties}, so that Spring's check for unknown properties accepts exactly these names.
+ * Binds the properties that {@link RaftQueueProperties} has no component for, because it is a released record: newer
+ * options, and {@code raftqueue.queues.NAME.*} from the library's table of settings. It takes part in the binding of that
+ * record, so that Spring's check for unknown properties accepts exactly these names. Its values are complete once the
+ * record is bound.
  */
-final class QueueSettingsBinder implements ConfigurationPropertiesBindHandlerAdvisor {
-    private static final ConfigurationPropertyName QUEUES = ConfigurationPropertyName.of("raftqueue.queues");
+final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor {
+    private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("raftqueue");
+    private static final ConfigurationPropertyName QUEUES = PREFIX.append("queues");
 
     private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
 
-    /** Returns the values of the settings, by queue and by name. Complete once the properties have been bound. */
+    private volatile @Nullable Duration electionTimeout;
+    private volatile @Nullable DataSize maxHeap;
+
+    Optional<Duration> electionTimeout() {
+        return Optional.ofNullable(electionTimeout);
+    }
+
+    Optional<DataSize> maxHeap() {
+        return Optional.ofNullable(maxHeap);
+    }
+
+    /** Returns the values of the settings, by queue and by name. */
     Map<String, Map<String, String>> byQueue() {
         return Map.copyOf(byQueue);
     }
@@ -43,10 +57,19 @@ final class QueueSettingsBinder implements ConfigurationPropertiesBindHandlerAdv
                     throws Exception {
                 if (QUEUES.isParentOf(name)) {
                     bindQueue(context.getBinder(), name, parent);
+                } else if (PREFIX.equals(name)) {
+                    bindOptions(context.getBinder(), parent);
                 }
                 super.onFinish(name, target, context, result);
             }
         };
+    }
+
+    private void bindOptions(Binder binder, BindHandler handler) {
+        binder.bind(PREFIX.append("election-timeout"), Bindable.of(Duration.class), handler)
+                .ifBound(value -> electionTimeout = value);
+        binder.bind(PREFIX.append("max-heap"), Bindable.of(DataSize.class), handler)
+                .ifBound(value -> maxHeap = value);
     }
 
     private void bindQueue(Binder binder, ConfigurationPropertyName queue, BindHandler handler) {

@@ -21,6 +21,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
+import org.springframework.util.unit.DataSize;
 
 /** Creates the client or the node that the properties ask for. Neither waits for the cluster. */
 @Configuration(proxyBeanMethods = false)
@@ -66,8 +67,7 @@ class ProviderConfiguration {
 
     @Bean
     @Conditional(NodeMode.class)
-    RaftNode raftQueueNode(
-            RaftQueueProperties properties, ElectionTimeoutBinder election, ObjectProvider<SslBundles> bundles)
+    RaftNode raftQueueNode(RaftQueueProperties properties, AddedProperties added, ObjectProvider<SslBundles> bundles)
             throws InterruptedException {
         if (properties.temporary()) {
             return temporaryNode(properties);
@@ -98,7 +98,8 @@ class ProviderConfiguration {
             Optional.ofNullable(properties.bindAddress())
                     .filter(StringUtils::hasText)
                     .ifPresent(node::bindAddress);
-            election.timeout().ifPresent(node::electionTimeout);
+            added.electionTimeout().ifPresent(node::electionTimeout);
+            added.maxHeap().map(DataSize::toBytes).ifPresent(node::maxHeapBytes);
             tls(properties, bundles).ifPresent(node::tls);
             return node.start();
         } catch (IllegalArgumentException | IllegalStateException e) {

@@ -45,21 +45,15 @@ public class RaftQueueAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static QueueSettingsBinder raftQueueSettingsBinder() {
-        return new QueueSettingsBinder();
-    }
-
-    @Bean
-    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static ElectionTimeoutBinder raftQueueElectionTimeoutBinder() {
-        return new ElectionTimeoutBinder();
+    static AddedProperties raftQueueAddedProperties() {
+        return new AddedProperties();
     }
 
     /** @param properties binding them has filled {@code settings} */
     @Bean
     @ConditionalOnMissingBean
     QueueConfigurer raftQueueConfigurer(
-            QueueProvider provider, RaftQueueProperties properties, QueueSettingsBinder settings) {
+            QueueProvider provider, RaftQueueProperties properties, AddedProperties settings) {
         return new QueueConfigurer(provider, settings.byQueue());
     }
 

@@ -94,6 +94,14 @@ class ModesTest {
     }
 
     @Test
+    void maxHeapReachesTheNode() throws Exception {
+        String data = "raftqueue.directory=" + directory;
+        assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.max-heap=1MB"))
+                .hasStackTraceContaining("maxHeapBytes is 1048576: it must be at least");
+        assertRoundTrip(applications.start(Greetings.class, data, "raftqueue.max-heap=64MB"));
+    }
+
+    @Test
     void electionTimeoutReachesTheNode() throws Exception {
         String data = "raftqueue.directory=" + directory.resolve("alone");
         assertThatThrownBy(() -> applications.start(Greetings.class, data, "raftqueue.election-timeout=5ms"))

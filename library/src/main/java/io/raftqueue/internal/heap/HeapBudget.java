@@ -1,6 +1,8 @@
 package io.raftqueue.internal.heap;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The heap budget shared by all nodes and HTTP servers in this JVM: three quarters of the heap. The rest is for the JVM
@@ -8,16 +10,45 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class HeapBudget {
     private static final HeapBudget OF_THIS_PROCESS =
-            new HeapBudget(MemoryLimits.ofThisProcess().heap());
+            new HeapBudget(MemoryLimits.ofThisProcess().heap(), RetainedHeap::bytes);
+
+    /** G1 plans to stay below this share, and other collectors exceed it only after a full collection. */
+    private static final int SHORT_PERCENT = 85;
 
     private final MemoryLimits limits;
+    private final LongSupplier retained;
+    private final @Nullable HeapBudget whole;
     private final AtomicLong used = new AtomicLong();
 
     /**
      * @param heap the maximum heap size in bytes
      */
     public HeapBudget(long heap) {
+        this(heap, () -> 0);
+    }
+
+    /**
+     * @param heap the maximum heap size in bytes
+     * @param retained measures the bytes that survive garbage collection, including those of the application
+     */
+    public HeapBudget(long heap, LongSupplier retained) {
+        this(heap, retained, null);
+    }
+
+    private HeapBudget(long heap, LongSupplier retained, @Nullable HeapBudget whole) {
         this.limits = new MemoryLimits(heap);
+        this.retained = retained;
+        this.whole = whole;
+    }
+
+    /** Returns a part of this budget for one node, which then behaves as if the heap had at most this size. */
+    public HeapBudget limitedTo(long heap) {
+        return new HeapBudget(Math.min(heap, heap()), retained, this);
+    }
+
+    /** Whether the JVM's heap is nearly full after garbage collection, which the application may be the cause of. */
+    public boolean isHeapShort() {
+        return whole != null ? whole.isHeapShort() : retained.getAsLong() > heap() / 100 * SHORT_PERCENT;
     }
 
     public static HeapBudget ofThisProcess() {
@@ -35,7 +66,7 @@ public final class HeapBudget {
 
     /** Returns the remaining budget in bytes, which is negative if it is exceeded. */
     public long free() {
-        return limits.budget() - used.get();
+        return Math.min(limits.budget() - used.get(), whole == null ? Long.MAX_VALUE : whole.free());
     }
 
     /** Creates a share of the budget for one component. */
@@ -45,5 +76,8 @@ public final class HeapBudget {
 
     void add(long bytes) {
         used.addAndGet(bytes);
+        if (whole != null) {
+            whole.add(bytes);
+        }
     }
 }

@@ -34,6 +34,11 @@ public record MemoryLimits(long heap) {
 
     // Within the budget.
 
+    /** State that is smaller than this cannot relieve a heap that the application has filled, so it may still grow. */
+    public long stateInShortHeap() {
+        return heap / 32;
+    }
+
     /**
      * Tracked messages, idempotency keys and the records of settled deliveries and recent takes, plus requests in
      * flight. Above this limit, sends that add a tracked message or a key are rejected.
@@ -55,6 +60,11 @@ public record MemoryLimits(long heap) {
     /** Messages that were fetched and have not reached their callers. */
     public long fetchedMessages() {
         return heap / 4;
+    }
+
+    /** Messages that the workers of one node or client have prefetched. */
+    public long prefetchedMessages() {
+        return heap / 16;
     }
 
     /** The request bodies in flight on one HTTP server, and as much again for its unread responses. */

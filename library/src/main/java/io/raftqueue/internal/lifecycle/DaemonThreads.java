@@ -20,7 +20,7 @@ public final class DaemonThreads {
 
     /**
      * Wraps a periodic task so that it survives failures. Otherwise a single one, such as an OutOfMemoryError, would
-     * silently cancel the schedule. Only the first of consecutive failures is logged.
+     * silently cancel the schedule. A {@link Supervisor} of its thread is notified. Only the first of consecutive failures is logged.
      */
     public static Runnable repeatable(Runnable task) {
         return new Runnable() {
@@ -32,13 +32,21 @@ public final class DaemonThreads {
                     task.run();
                     failed = false;
                 } catch (RuntimeException | Error e) {
-                    if (!failed) {
-                        LOG.error(
-                                "{} failed, and will run again",
-                                Thread.currentThread().getName(),
-                                e);
+                    if (!Supervisor.handlesOnThisThread(e) && !failed) {
+                        log(e);
                     }
+                }
+            }
+
+            private void log(Throwable failure) {
+                try {
+                    LOG.error(
+                            "{} failed, and will run again",
+                            Thread.currentThread().getName(),
+                            failure);
                     failed = true;
+                } catch (OutOfMemoryError e) {
+                    // the next failure is logged instead
                 }
             }
         };

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.net;
 
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.wire.ByteParts;
@@ -127,31 +128,43 @@ public final class PeerLink {
     }
 
     private void run() {
-        ByteBuffer buffer = null;
         try {
-            while (queue.await()) {
-                boolean connected = false;
+            while (true) {
                 try {
-                    if (buffer == null) {
-                        buffer = tls == null
-                                ? ByteBuffer.allocateDirect(WRITE_BUFFER_BYTES)
-                                : ByteBuffer.allocate(WRITE_BUFFER_BYTES);
-                    }
-                    PeerChannel open = dialer.dial(opening -> channel = opening);
-                    connected = true;
-                    while (open != null) {
-                        open = serve(open, buffer);
-                    }
-                } catch (IOException | RuntimeException | OutOfMemoryError e) {
-                    backOff(e, connected); // there may be memory again later
+                    connectUntilIdle();
+                    whenIdle.accept(this);
+                    return;
+                } catch (OutOfMemoryError e) { // while waiting, or while handling a failure
+                    Supervisor.awaitMemory();
                 }
             }
-            whenIdle.accept(this);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             disconnect();
             queue.close();
+        }
+    }
+
+    private void connectUntilIdle() throws InterruptedException {
+        disconnect();
+        ByteBuffer buffer = null;
+        while (queue.await()) {
+            boolean connected = false;
+            try {
+                if (buffer == null) {
+                    buffer = tls == null
+                            ? ByteBuffer.allocateDirect(WRITE_BUFFER_BYTES)
+                            : ByteBuffer.allocate(WRITE_BUFFER_BYTES);
+                }
+                PeerChannel open = dialer.dial(opening -> channel = opening);
+                connected = true;
+                while (open != null) {
+                    open = serve(open, buffer);
+                }
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
+                backOff(e, connected); // there may be memory again later
+            }
         }
     }
 

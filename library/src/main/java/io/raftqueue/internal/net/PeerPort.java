@@ -1,5 +1,6 @@
 package io.raftqueue.internal.net;
 
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.internal.tls.TlsConnection;
@@ -122,12 +123,20 @@ public final class PeerPort {
                 // check the connections again
             } catch (IOException | OutOfMemoryError e) {
                 if (!closed) {
-                    acceptWarnings.add("cannot accept a connection on raft port " + port + ": " + e, System.nanoTime());
+                    warnCannotAccept(e);
                     // Usually the process has no file descriptors or threads left, so an immediate retry would fail
                     // too.
                     LockSupport.parkNanos(ACCEPT_PAUSE_NANOS);
                 }
             }
+        }
+    }
+
+    private void warnCannotAccept(Throwable cause) {
+        try {
+            acceptWarnings.add("cannot accept a connection on raft port " + port + ": " + cause, System.nanoTime());
+        } catch (OutOfMemoryError e) {
+            Supervisor.awaitMemory(); // this thread must go on, or the node would never hear from a member again
         }
     }
 

@@ -1,12 +1,13 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,7 +22,7 @@ final class CallbackThreads implements Executor {
     private static final long CHECK_INTERVAL_MILLIS = 20;
     private static final int MAX_EXTRA_THREADS = 256;
 
-    private final String name;
+    private final ThreadFactory extraThreadFactory;
     /** The application's context class loader, so that callbacks load classes as on the application's own threads. */
     private final @Nullable ClassLoader contextClassLoader;
 
@@ -31,8 +32,9 @@ final class CallbackThreads implements Executor {
     private final AtomicBoolean watched = new AtomicBoolean();
     private final AtomicInteger extraThreads = new AtomicInteger();
 
-    CallbackThreads(String name, ScheduledExecutorService timer) {
-        this.name = name;
+    CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
+        this.extraThreadFactory = supervisor.threads(name + "-more");
+
         this.timer = timer;
         this.contextClassLoader = Thread.currentThread().getContextClassLoader();
         this.pool = new ForkJoinPool(
@@ -43,7 +45,7 @@ final class CallbackThreads implements Executor {
                     worker.setContextClassLoader(contextClassLoader);
                     return worker;
                 },
-                null,
+                supervisor,
                 true);
     }
 
@@ -65,6 +67,12 @@ final class CallbackThreads implements Executor {
             next.run();
         }
         return next != null;
+    }
+
+    /** Schedules a check, because the last one may have been lost. A second one ends with the queued callbacks. */
+    void restartWatchdog() {
+        watched.set(true);
+        scheduleCheck(null);
     }
 
     private void watch() {
@@ -99,7 +107,7 @@ final class CallbackThreads implements Executor {
 
     /** Creates an extra thread that exits when no callback is queued. */
     private Thread newExtraThread() {
-        Thread thread = DaemonThreads.named(name + "-more").newThread(() -> {
+        Thread thread = extraThreadFactory.newThread(() -> {
             extraThreads.incrementAndGet();
             try {
                 while (runNext()) {}

@@ -365,9 +365,9 @@ final class Leases<T> implements WorkSource<T> {
                         return sent.ids();
                     } else if (result instanceof Result.Refused refused) {
                         if (refused.reason() == Result.Refusal.EXPIRES_FIRST) {
-                            throw node.rejection(queue.name(), refused);
+                            throw node.refusals.of(queue.name(), refused);
                         } else if (refused.reason() == Result.Refusal.TOO_LARGE) {
-                            throw node.rejection(all.get(refused.at()).queue(), refused);
+                            throw node.refusals.of(all.get(refused.at()).queue(), refused);
                         }
                         throw refused.reason() == Result.Refusal.KEY_REUSED
                                 ? new KeyReusedException("message " + delivery.id() + " of queue " + queue.name()

@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -19,21 +19,33 @@ final class NodeThreads implements Executor, AutoCloseable {
     private static final int READERS = 4;
 
     private final String name;
+    private final Supervisor supervisor;
     private final CallbackThreads callbacks;
     private final ThreadPoolExecutor readers;
     final ScheduledExecutorService timer;
 
-    NodeThreads(String id, Clock clock) {
-        this.name = "raftqueue-" + (id.isEmpty() ? "node" : id);
+    static String name(String id) {
+        return "raftqueue-" + (id.isEmpty() ? "node" : id);
+    }
+
+    NodeThreads(String id, Clock clock, Supervisor supervisor) {
+        this.name = name(id);
+        this.supervisor = supervisor;
         this.readers = new ThreadPoolExecutor(
                 READERS, READERS, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("reader"));
         readers.prestartAllCoreThreads(); // creating a thread later could fail with messages in flight
         this.timer = clock.newScheduler(named("timer"));
-        this.callbacks = new CallbackThreads(name + "-completions", timer);
+        this.callbacks = new CallbackThreads(name + "-completions", timer, supervisor);
     }
 
     ThreadFactory named(String role) {
-        return DaemonThreads.named(name + "-" + role);
+        return supervisor.threads(name + "-" + role);
+    }
+
+    /** Replaces the threads that have run out of memory, and could not be replaced then. */
+    void restart() {
+        readers.prestartAllCoreThreads();
+        callbacks.restartWatchdog(); // which also makes the timer start its thread
     }
 
     /** Returns the threads that read message bodies and never run user code. */

@@ -3,7 +3,6 @@ package io.raftqueue.internal.node;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
-import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
@@ -14,8 +13,6 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
-import io.raftqueue.OverloadedException;
-import io.raftqueue.QueueFullException;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
@@ -31,6 +28,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedBytes;
@@ -40,7 +38,6 @@ import io.raftqueue.internal.node.worker.WorkSource;
 import io.raftqueue.internal.node.worker.Workers;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
@@ -58,7 +55,6 @@ import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
-import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
@@ -84,6 +80,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -113,6 +110,7 @@ public final class ReplicatedNode
     private final CompletableFuture<LocalConsumers> started = new CompletableFuture<>();
 
     final Receipts receipts;
+    final Refusals refusals;
     final Traces traces;
 
     /** Serves remote clients. Created on the first client request. */
@@ -130,31 +128,58 @@ public final class ReplicatedNode
             Stream.<Lock>generate(() -> new ReentrantLock(true)).limit(16).toList();
 
     private ReplicatedNode(
-            NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
+            NodeOptions options,
+            Clock clock,
+            Function<NodeOptions, QueueBackend> opener,
+            ToLongFunction<MemoryLimits> maxFetchedBytes) {
         this.options = options;
         this.clock = clock;
         this.traces = new Traces(this::stateMachineValidates, clock);
-        this.threads = new NodeThreads(options.id(), clock);
-        this.relay = new ListenerRelay(options.listeners(), threads.named("listeners"), clock, this::failed);
+
+        this.relay = new ListenerRelay(
+                options.listeners(),
+                DaemonThreads.named(NodeThreads.name(options.id()) + "-listeners"),
+                clock,
+                this::failed);
         try {
             this.backend = opener.apply(options.withListeners(List.of(relay)));
         } catch (RuntimeException | Error e) {
             relay.close();
-            threads.close();
             throw e;
         }
+        try {
+            if (backend.clock() != clock) {
+                throw new IllegalArgumentException("the backend of " + options.id() + " uses another clock");
+            }
+            this.threads = new NodeThreads(options.id(), clock, backend.supervisor());
+        } catch (RuntimeException | Error e) {
+            backend.close();
+            relay.close();
+            throw e;
+        }
+        this.refusals = new Refusals(this, relay);
         this.member = backend instanceof ClusterMember local ? local : null;
         this.receipts = new Receipts(
                 backend::secret, uid -> backend instanceof ClientBackend client ? client.clusterUid(uid) : uid);
 
-        this.fetchedHeap = HeapBudget.ofThisProcess().share();
+        this.fetchedHeap = backend.heap().share();
         this.consumers = new LocalConsumers(
                 backend,
                 threads.timer,
                 threads.readers(),
                 options.maxMessageBytes(),
-                new FetchedBytes(maxFetchedBytes, fetchedHeap));
-        this.workers = new Workers(backend.id(), clock, threads.timer, threads, this::close);
+                new FetchedBytes(maxFetchedBytes.applyAsLong(backend.heap().limits()), fetchedHeap));
+        this.workers = new Workers(
+                backend.id(),
+                clock,
+                backend.heap().limits(),
+                backend.supervisor(),
+                threads.timer,
+                threads,
+                this::close);
+        backend.supervisor().onRecovery(threads::restart);
+        backend.supervisor().onRecovery(consumers::restart);
+        backend.supervisor().onRecovery(workers::restart);
         started.complete(consumers);
     }
 
@@ -165,16 +190,12 @@ public final class ReplicatedNode
      */
     public static ReplicatedNode withBackend(
             NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener) {
-        return start(options, clock, opener, defaultMaxFetchedBytes());
-    }
-
-    private static long defaultMaxFetchedBytes() {
-        return MemoryLimits.ofThisProcess().fetchedMessages();
+        return new ReplicatedNode(options, clock, opener, MemoryLimits::fetchedMessages);
     }
 
     /** Starts a member of a cluster. */
-    public static ReplicatedNode start(NodeOptions options, Timing timing) {
-        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, timing));
+    public static ReplicatedNode start(NodeOptions options, Timing timing, HeapBudget heap) {
+        return withBackend(options, timing.clock(), relayed -> Replica.start(relayed, timing, heap));
     }
 
     /**
@@ -184,7 +205,7 @@ public final class ReplicatedNode
      */
     static ReplicatedNode start(
             NodeOptions options, Clock clock, Function<NodeOptions, QueueBackend> opener, long maxFetchedBytes) {
-        return new ReplicatedNode(options, clock, opener, maxFetchedBytes);
+        return new ReplicatedNode(options, clock, opener, limits -> maxFetchedBytes);
     }
 
     /** Returns a queue handle that closes {@code node} when it is closed. */
@@ -618,7 +639,7 @@ public final class ReplicatedNode
                 "node " + options.id() + " stopped after a fatal error: " + cause + "; close it, and check its log",
                 cause);
         lifecycle.stop(exception);
-        var unused = started.thenAccept(callers -> {
+        Calls.whenDone(started, (callers, never) -> {
             callers.stop(exception);
             callers.abandon(exception);
         });
@@ -663,69 +684,6 @@ public final class ReplicatedNode
      */
     boolean stateMachineValidates() {
         return backend.formatLevel() >= CommandCodec.LEVEL_6;
-    }
-
-    /**
-     * @param number see {@link Payloads#describe}
-     */
-    IllegalArgumentException expiresBeforeDelivery(String queue, int number) {
-        QueueSettings defaults = settings(queue);
-        return new ExpiresBeforeDeliveryException("nothing was sent to queue " + queue
-                + ": " + Payloads.describe(number, "a message")
-                + " would expire after its time to live, before it can be received after its delay; both"
-                + " count from the send, and are the queue's (" + TimeText.of(defaults.timeToLive()) + " and "
-                + TimeText.of(defaults.delay())
-                + ") unless the send sets them: use a longer time to live or a shorter delay");
-    }
-
-    /** Returns the exception for a command that the state machine rejected. */
-    RaftQueueException rejection(String queue, Result result) {
-        if (!(result instanceof Result.Refused refused)) {
-            throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
-        }
-        int number = refused.at() + 1;
-        return switch (refused.reason()) {
-            case QUEUE_FULL -> queueFull(queue);
-            case TOO_MANY_QUEUES ->
-                new QueueFullException("queue " + queue + " was not created: there are " + QueueState.DEFAULT_MAX_QUEUES
-                        + " queues, which is the maximum; delete one");
-            case KEY_REUSED ->
-                new KeyReusedException("nothing was sent to queue " + queue
-                        + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))
-                        + " belongs to a message with different content, sent within the deduplication window of "
-                        + TimeText.of(settings(queue).deduplicationWindow()));
-            case TOO_MANY_KEYS ->
-                new OverloadedException("not applied: nothing was sent to queue " + queue
-                        + ": the limit on idempotency keys is reached; send without a key, or retry when "
-                        + "older keys have expired");
-            case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
-            case TOO_LARGE ->
-                new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")
-                        + " is larger than the " + settings(queue).maxMessageBytes() + " bytes that queue " + queue
-                        + " accepts (its setting maxMessageBytes); send a reference, or raise the limit");
-            case NO_SUCH_QUEUE,
-                    LEASED,
-                    NO_SUCH_SESSION,
-                    REQUEST_OVER,
-                    PASSED_OVER,
-                    QUEUE_REQUIRED,
-                    QUEUE_EXISTS,
-                    FIFO_FIXED,
-                    TOO_MANY_LABELS,
-                    NO_DEAD_LETTER_QUEUE,
-                    DEAD_LETTER_KIND,
-                    DEAD_LETTER_CYCLE ->
-                throw new IllegalStateException(
-                        "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
-        };
-    }
-
-    private QueueFullException queueFull(String queue) {
-        ReplicatedQueueStats stats = backend.queueStats(queue);
-        relay.queueFull(queue);
-        return new QueueFullException("queue " + queue + " is full: "
-                + (stats == null ? "it was deleted since" : stats.describeUsage())
-                + "; nothing was stored: consume or purge messages, or raise the limit. " + backend.describeState());
     }
 
     private <V extends @Nullable Object> CompletableFuture<V> onCallbackThread(CompletableFuture<V> inner) {

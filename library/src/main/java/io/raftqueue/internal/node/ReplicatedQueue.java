@@ -235,7 +235,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         if (result instanceof Result.Cancelled cancelled) {
             return new Cancellation(cancelled.id(), cancelled.leasedId());
         }
-        throw node.rejection(name, result);
+        throw node.refusals.of(name, result);
     }
 
     @Override
@@ -303,7 +303,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             // Not "overloaded", which would make the client retry the same number and get the same cached result.
             case TOO_MANY_KEYS ->
                 throw new QueueFullException(
-                        String.valueOf(node.rejection(name, refused).getMessage()));
+                        String.valueOf(node.refusals.of(name, refused).getMessage()));
             default -> result;
         };
     }

@@ -86,7 +86,7 @@ final class SendCommands<T> {
         if (timed
                 && !node.stateMachineValidates()
                 && node.settingValues(queue).expiresBeforeDelivery(options.group() != null, delay, timeToLive)) {
-            throw node.expiresBeforeDelivery(queue, number);
+            throw node.refusals.expiresBeforeDelivery(queue, number);
         }
         OnName onName = options.name() == null ? OnName.UNNAMED : options.keepExisting() ? OnName.KEEP : OnName.REPLACE;
         return new OutgoingMessage(

@@ -19,7 +19,7 @@ final class SendResults {
         } else if (result instanceof Result.Outcomes sent) {
             return sent.outcomes().stream().map(Result.SendOutcome::id).toList();
         }
-        throw node.rejection(queue, result);
+        throw node.refusals.of(queue, result);
     }
 
     /** The command must be one that reports outcomes, or that has no keys and no names. */

@@ -64,7 +64,7 @@ final class SettingsChange {
                     case DEAD_LETTER_CYCLE -> prefix + "its dead letters would return to it; choose another queue";
                     default -> null;
                 };
-        throw reason == null ? node.rejection(queue, result) : nothingChanged(reason);
+        throw reason == null ? node.refusals.of(queue, result) : nothingChanged(reason);
     }
 
     private static IllegalArgumentException nothingChanged(String reason) {

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.MessageBody;
@@ -32,6 +34,14 @@ public interface QueueBackend extends AutoCloseable {
 
     /** The clock of this backend and of its deadlines. */
     Clock clock();
+
+    /** The heap budget of this backend and of its callers. */
+    default HeapBudget heap() {
+        return HeapBudget.ofThisProcess();
+    }
+
+    /** Recovers this backend and its callers when the JVM has run out of memory. It ends when this backend closes. */
+    Supervisor supervisor();
 
     /**
      * Applies the command exactly once on every member, in the order of submission to this replica. A command above

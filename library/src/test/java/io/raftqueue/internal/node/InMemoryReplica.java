@@ -12,6 +12,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.Role;
 import io.raftqueue.StorageFullException;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
@@ -55,6 +56,9 @@ import org.jspecify.annotations.Nullable;
  */
 public class InMemoryReplica implements Replica {
     private record Held(Command command, CompletableFuture<Result> response, Consumer<Result> late) {}
+
+    /** Never started, so the errors that tests inject cause no recovery. */
+    private final Supervisor supervisor = new Supervisor("node01");
 
     private final NodeOptions options;
     private final Clock clock;
@@ -209,6 +213,11 @@ public class InMemoryReplica implements Replica {
     @Override
     public String id() {
         return options.id();
+    }
+
+    @Override
+    public Supervisor supervisor() {
+        return supervisor;
     }
 
     @Override

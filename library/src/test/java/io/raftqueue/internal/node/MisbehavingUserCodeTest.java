@@ -18,6 +18,7 @@ import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.node.fetch.Caller;
 import io.raftqueue.internal.node.fetch.FetchMode;
 import io.raftqueue.internal.queue.Command;
@@ -472,7 +473,7 @@ class MisbehavingUserCodeTest {
     /** Every callback needs the timer, and there may be no memory for its thread later. */
     @Test
     void timerThreadStartsEagerly() {
-        try (var threads = new NodeThreads("thrifty", Clock.SYSTEM)) {
+        try (var threads = new NodeThreads("thrifty", Clock.SYSTEM, new Supervisor("thrifty"))) {
             assertThat(((ThreadPoolExecutor) threads.timer).getPoolSize()).isEqualTo(1);
         }
     }

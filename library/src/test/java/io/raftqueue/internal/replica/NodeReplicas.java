@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.ClosedException;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
@@ -103,6 +104,7 @@ public final class NodeReplicas implements AutoCloseable {
     }
 
     private final class SimulatedReplica implements Replica {
+        private final Supervisor supervisor = new Supervisor("simulated");
         private final SimulatedMember member;
         private final List<Consumer<String>> arrivals = new CopyOnWriteArrayList<>();
         private volatile boolean closed;
@@ -110,6 +112,11 @@ public final class NodeReplicas implements AutoCloseable {
         SimulatedReplica(SimulatedMember member) {
             this.member = member;
             member.arrivals = queue -> arrivals.forEach(listener -> listener.accept(queue));
+        }
+
+        @Override
+        public Supervisor supervisor() {
+            return supervisor;
         }
 
         @Override

@@ -2,6 +2,8 @@ package io.raftqueue.internal.node.async;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.text.Causes;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;
@@ -76,19 +78,40 @@ public final class Calls {
 
     /**
      * Runs {@code action} on the thread that completes the future. An exception in the action is a bug in this library,
-     * and is logged because nothing else observes it.
+     * and is logged because nothing else observes it. A {@link VirtualMachineError} goes to the {@link Supervisor} of
+     * that thread, or else is thrown.
      */
     @SuppressWarnings("FutureReturnValueIgnored")
     public static <V extends @Nullable Object> void whenDone(
             CompletableFuture<V> future, BiConsumer<? super V, ? super @Nullable Throwable> action) {
-        future.whenComplete((value, failure) -> {
+        var callback = new Callback<V>(action);
+        future.whenComplete(callback);
+        VirtualMachineError unreported = callback.unreported;
+        if (unreported != null) {
+            throw unreported;
+        }
+    }
+
+    private static final class Callback<V extends @Nullable Object> implements BiConsumer<V, @Nullable Throwable> {
+        private final BiConsumer<? super V, ? super @Nullable Throwable> action;
+
+        /** An error on a thread of the application, which registered this callback on a completed future. */
+        volatile @Nullable VirtualMachineError unreported;
+
+        Callback(BiConsumer<? super V, ? super @Nullable Throwable> action) {
+            this.action = action;
+        }
+
+        @Override
+        public void accept(V value, @Nullable Throwable failure) {
             try {
                 action.accept(value, failure);
+            } catch (VirtualMachineError e) {
+                unreported = Supervisor.handlesOnThisThread(e) ? null : e;
             } catch (RuntimeException | Error e) {
                 LOG.error("the result of a call could not be delivered", e);
-                throw e;
             }
-        });
+        }
     }
 
     /**
@@ -106,6 +129,9 @@ public final class Calls {
     public static <V extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> completeOn(
             CompletableFuture<V> inner, Function<? super V, ? extends R> mapper, Executor executor) {
         var outer = new CompletableFuture<R>();
+        if (inner instanceof CallFuture<?> call) {
+            call.addDerived(outer, executor);
+        }
         whenDone(
                 inner,
                 (value, failure) -> executor.execute(() -> {

@@ -116,6 +116,12 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
         completionExecutor.execute(() -> super.completeExceptionally(failure));
     }
 
+    /** Fails this caller unless it is done, even if its outcome was decided: the completion may have been lost. */
+    void failRegardless(Throwable failure) {
+        decided.set(true);
+        failDecided(failure);
+    }
+
     /** Claims the right to complete this caller. Returns true only for the first call. */
     boolean decide() {
         return decided.compareAndSet(false, true);

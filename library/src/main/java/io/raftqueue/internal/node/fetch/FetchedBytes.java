@@ -57,8 +57,9 @@ public final class FetchedBytes {
     void release(long bytes) {
         List<WaitingCallers> toResume;
         synchronized (this) {
-            used -= bytes;
-            heap.add(-bytes);
+            long released = Math.min(bytes, used); // it may have been reserved before a reset
+            used -= released;
+            heap.add(-released);
             if (waiters.isEmpty()) {
                 return;
             }
@@ -66,6 +67,13 @@ public final class FetchedBytes {
             waiters.clear();
         }
         toResume.forEach(WaitingCallers::reevaluate);
+    }
+
+    /** Forgets all reservations, because their owners were discarded. */
+    synchronized void reset() {
+        heap.add(-used);
+        used = 0;
+        waiters.clear();
     }
 
     synchronized long used() {

@@ -143,6 +143,11 @@ final class Fetches {
         }
     }
 
+    /** Returns the futures of the fetches in flight. */
+    List<CompletableFuture<Result>> results() {
+        return inFlight.stream().map(fetch -> fetch.result).toList();
+    }
+
     /** Cancels the fetches that wait for a message. */
     void cancelWaiting(List<Runnable> outside) {
         for (Fetch fetch : List.copyOf(inFlight)) {

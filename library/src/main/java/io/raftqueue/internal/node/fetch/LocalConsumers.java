@@ -6,6 +6,8 @@ import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.time.Clock;
 import java.util.Collection;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
@@ -48,6 +50,9 @@ public final class LocalConsumers {
 
     /** Terminates the queue name in a key. It is not a legal character in names. */
     private static final char SEPARATOR = '!';
+
+    /** The wait queues that a restart has yet to finish with. A new caller replaces one in the map as soon as it begins. */
+    private final Queue<WaitingCallers> discarded = new ConcurrentLinkedQueue<>();
 
     private volatile int sweepAt = 64;
     private volatile boolean leaseOnArrivalDisabled;
@@ -204,6 +209,17 @@ public final class LocalConsumers {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Fails all callers and discards their wait queues, which an error may have left inconsistent. */
+    public void restart() {
+        memory.reset();
+        discarded.addAll(waitQueues.values());
+        for (WaitingCallers callers = discarded.peek(); callers != null; callers = discarded.peek()) {
+            callers.discard();
+            discarded.remove();
+        }
+        waitQueues.values().removeIf(WaitingCallers::retire);
     }
 
     /** Fails all callers, because the backend no longer responds. */

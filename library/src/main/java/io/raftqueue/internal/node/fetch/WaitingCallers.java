@@ -16,6 +16,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -71,6 +73,9 @@ final class WaitingCallers {
     @GuardedBy("this")
     private final Set<Caller<?>> notWaiting = new LinkedHashSet<>();
 
+    /** The callers that are not done, wherever an error has left them. */
+    private final Set<Caller<?>> unfinished = ConcurrentHashMap.newKeySet();
+
     /** True for a short time after a failure. */
     @GuardedBy("this")
     private boolean paused;
@@ -107,6 +112,8 @@ final class WaitingCallers {
         if (rejection != null) {
             outside.add(() -> caller.fail(rejection.get()));
         } else {
+            unfinished.add(caller);
+            Calls.whenDone(caller, (result, failure) -> unfinished.remove(caller));
             caller.onWithdraw = () -> leave(caller);
             waitQueue.add(caller);
             deadlines.start(caller, waitNanos, consumers.clock.nanoTime());
@@ -124,12 +131,38 @@ final class WaitingCallers {
     }
 
     /**
+     * Retires this object whatever its state, and fails its callers. Messages that its fetches still return are put
+     * back. Safe to repeat.
+     */
+    void discard() {
+        List<CompletableFuture<Result>> inFlight;
+        synchronized (this) {
+            retired = true;
+            deadlines.stop();
+            inFlight = fetches.results();
+        }
+        inFlight.forEach(result -> result.cancel(false));
+        for (Caller<?> caller : unfinished) {
+            caller.failRegardless(failures.unknown("the JVM ran out of memory"));
+        }
+    }
+
+    /**
      * Handles an event, then serves the callers that have nothing in flight. Returns false if this object was retired.
      *
      * @param event changes the state, and adds actions that must run outside the lock to the list. Its {@code on...}
      *     method takes the lock again, because {@code @GuardedBy} is not checked through a lambda
      */
     private boolean change(Consumer<List<Runnable>> event) {
+        try {
+            return tryChange(event);
+        } catch (VirtualMachineError e) {
+            consumers.backend.supervisor().report(e);
+            throw e;
+        }
+    }
+
+    private boolean tryChange(Consumer<List<Runnable>> event) {
         var outside = new ArrayList<Runnable>(4);
         synchronized (this) {
             if (retired) {
@@ -148,8 +181,10 @@ final class WaitingCallers {
             try {
                 action.run();
             } catch (RuntimeException | Error e) {
-                // Such as a failure to create a thread. It must not affect the next caller.
-                LOG.error("a waiting caller could not be served", e);
+                // It must not affect the next caller.
+                if (!consumers.backend.supervisor().handles(e)) {
+                    LOG.error("a waiting caller could not be served", e);
+                }
             }
         }
         return true;
@@ -334,7 +369,9 @@ final class WaitingCallers {
     }
 
     private void arrived(Fetch fetch, List<FetchedMessage> messages) {
-        change(outside -> onArrived(fetch, messages, outside));
+        if (!change(outside -> onArrived(fetch, messages, outside))) {
+            consumers.putBack(messages, returned -> {});
+        }
     }
 
     private synchronized void onArrived(Fetch fetch, List<FetchedMessage> messages, List<Runnable> outside) {

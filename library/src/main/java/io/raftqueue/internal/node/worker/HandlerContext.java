@@ -14,6 +14,9 @@ final class HandlerContext {
     /** Whether the worker has interrupted the current handler at {@code maxRun}. */
     volatile boolean timedOut;
 
+    /** Whether an error has ended the task, so that its handler will never return to the worker. */
+    volatile boolean ended;
+
     HandlerContext(HandlingWorker<?> worker) {
         this.worker = worker;
     }

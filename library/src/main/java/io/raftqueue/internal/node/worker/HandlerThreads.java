@@ -1,6 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
-import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
@@ -29,13 +29,19 @@ final class HandlerThreads implements AutoCloseable {
     private final @Nullable ClassLoader contextClassLoader =
             Thread.currentThread().getContextClassLoader();
 
-    private final ThreadPoolExecutor pool = new ThreadPoolExecutor(
-            0,
-            VIRTUAL_THREADS == null ? Integer.MAX_VALUE : MAX_PLATFORM_THREADS,
-            SPARE_KEEP_ALIVE_MILLIS,
-            TimeUnit.MILLISECONDS,
-            new Handoff(),
-            DaemonThreads.named("raftqueue-handler"));
+    private final Supervisor supervisor;
+    private final ThreadPoolExecutor pool;
+
+    HandlerThreads(Supervisor supervisor) {
+        this.supervisor = supervisor;
+        this.pool = new ThreadPoolExecutor(
+                0,
+                VIRTUAL_THREADS == null ? Integer.MAX_VALUE : MAX_PLATFORM_THREADS,
+                SPARE_KEEP_ALIVE_MILLIS,
+                TimeUnit.MILLISECONDS,
+                new Handoff(),
+                supervisor.threads("raftqueue-handler"));
+    }
 
     /** Hands a task to an idle thread, and shortens the keep-alive time when many are idle. */
     private static final class Handoff extends SynchronousQueue<Runnable> {
@@ -84,7 +90,9 @@ final class HandlerThreads implements AutoCloseable {
         if (VIRTUAL_THREADS == null) {
             pool.execute(named);
         } else if (virtual || !tryExecute(named)) {
-            VIRTUAL_THREADS.newThread(named).start();
+            Thread thread = VIRTUAL_THREADS.newThread(named);
+            thread.setUncaughtExceptionHandler(supervisor);
+            thread.start();
         }
     }
 

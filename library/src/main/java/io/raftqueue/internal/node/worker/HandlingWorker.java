@@ -69,7 +69,7 @@ final class HandlingWorker<T> implements Worker {
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private final WorkerMachine<LeasedDelivery<T>> machine;
+    private WorkerMachine<LeasedDelivery<T>> machine;
 
     @GuardedBy("lock")
     private final Map<Task<LeasedDelivery<T>>, HandlerContext> contexts = new HashMap<>();
@@ -107,19 +107,28 @@ final class HandlingWorker<T> implements Worker {
     /** Reports an event, performs its effects, and returns its result. */
     private <R> R ask(Event<T, R> event) {
         R result;
+        WorkerMachine<LeasedDelivery<T>> origin;
         List<Effect<LeasedDelivery<T>>> effects;
         synchronized (lock) {
-            result = event.apply(machine, clock.nanoTime());
-            effects = machine.takeEffects();
+            try {
+                result = event.apply(machine, clock.nanoTime());
+                effects = machine.takeEffects();
+            } catch (VirtualMachineError e) {
+                workers.supervisor.report(e);
+                throw e;
+            }
+            origin = machine;
             if (machine.isClosed()) {
                 lock.notifyAll();
             }
         }
         for (int i = 0; i < effects.size(); i++) {
             try {
-                perform(effects.get(i));
-            } catch (RuntimeException | Error e) { // such as a lack of memory; the other effects must still happen
-                LOG.error("an action of the worker of queue {} failed", queue.name(), e);
+                perform(origin, effects.get(i));
+            } catch (RuntimeException | Error e) { // the other effects must still happen
+                if (!workers.supervisor.handles(e)) {
+                    LOG.error("an action of the worker of queue {} failed", queue.name(), e);
+                }
             }
         }
         return result;
@@ -132,23 +141,33 @@ final class HandlingWorker<T> implements Worker {
         });
     }
 
+    /** Reports the outcome of an effect, unless the machine that asked for it has been replaced. */
+    private void reportTo(WorkerMachine<LeasedDelivery<T>> origin, VoidEvent<T> event) {
+        report((machine, now) -> {
+            if (machine == origin) {
+                event.apply(machine, now);
+            }
+        });
+    }
+
     // Effects
 
-    private void perform(Effect<LeasedDelivery<T>> effect) {
+    private void perform(WorkerMachine<LeasedDelivery<T>> origin, Effect<LeasedDelivery<T>> effect) {
         if (effect instanceof Effect.Start<LeasedDelivery<T>> start) {
             requestThread(start.task());
         } else if (effect instanceof Effect.Settle<LeasedDelivery<T>> settle) {
             Command<LeasedDelivery<T>> command = settle.command();
-            watch(command, Calls.start(() -> queue.settle(command.messages, command.settlement)));
+            watch(origin, command, Calls.start(() -> queue.settle(command.messages, command.settlement)));
         } else if (effect instanceof Effect.Lease<LeasedDelivery<T>> lease) {
-            lease(lease.request());
+            lease(origin, lease.request());
         } else if (effect instanceof Effect.Cancel<LeasedDelivery<T>> cancel) {
             cancel(cancel.request());
         } else if (effect instanceof Effect.Extend<LeasedDelivery<T>> extend) {
             long submittedAt = clock.nanoTime();
             Calls.whenDone(
                     Calls.start(() -> queue.extend(extend.messages(), extend.nanos())),
-                    (done, failure) -> report((machine, now) -> machine.extended(failure == null, submittedAt, now)));
+                    (done, failure) ->
+                            reportTo(origin, (machine, now) -> machine.extended(failure == null, submittedAt, now)));
         } else if (effect instanceof Effect.Wake<LeasedDelivery<T>> wake) {
             var unused =
                     workers.timer.schedule(() -> report(WorkerMachine::tick), wake.delayNanos(), TimeUnit.NANOSECONDS);
@@ -171,11 +190,14 @@ final class HandlingWorker<T> implements Worker {
         }
     }
 
-    private void lease(LeaseRequest request) {
+    private void lease(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request) {
         CompletableFuture<Deliveries<T>> response = Calls.start(() -> queue.lease(request.max, request.waitNanos));
         boolean cancelled;
         synchronized (lock) {
             responses.put(request, response);
+            if (machine != origin) {
+                request.state = LeaseRequest.State.CANCELLED;
+            }
             cancelled = request.state == LeaseRequest.State.CANCELLED; // by a thread that found no response yet
         }
         Calls.whenDone(response, (deliveries, failure) -> {
@@ -229,18 +251,22 @@ final class HandlingWorker<T> implements Worker {
     }
 
     /** Reports the outcome of an attempt to settle messages. */
-    private void watch(Command<LeasedDelivery<T>> command, CompletableFuture<List<LeasedDelivery<T>>> attempt) {
+    private void watch(
+            WorkerMachine<LeasedDelivery<T>> origin,
+            Command<LeasedDelivery<T>> command,
+            CompletableFuture<List<LeasedDelivery<T>>> attempt) {
         Calls.whenDone(attempt, (stale, failure) -> {
             if (failure == null) {
                 try {
                     stale.stream().filter(command.messages::contains).forEach(each -> logStale(each, command));
                 } finally {
-                    report((machine, now) -> machine.settled(command, now));
+                    reportTo(origin, (machine, now) -> machine.settled(command, now));
                 }
                 return;
             }
             Throwable cause = Causes.unwrap(failure);
-            boolean retried = ask((machine, now) -> machine.settleFailed(command, classify(cause), now));
+            boolean retried =
+                    ask((machine, now) -> machine != origin || machine.settleFailed(command, classify(cause), now));
             if (!retried) {
                 LOG.warn(
                         "{} could not be settled: it will be redelivered when its lease expires",
@@ -363,6 +389,10 @@ final class HandlingWorker<T> implements Worker {
             while (run != null) {
                 run = finish(task, context, run, handle(context, run), libraryThread);
             }
+        } catch (VirtualMachineError e) {
+            context.ended = true; // before the recovery can look
+            workers.supervisor.report(e); // the application's executor would not
+            throw e;
         } finally {
             workers.leave(outer);
         }
@@ -435,16 +465,19 @@ final class HandlingWorker<T> implements Worker {
         }
         var outcome = new Outcome<>(
                 settlement, unsettled, submitted == null ? List.of() : List.copyOf(submitted.values()), ordered);
-        Run<LeasedDelivery<T>> next = ask((machine, now) ->
-                        onHandlerReturned(task, context, outcome, libraryThread, now))
-                .orElse(null);
+        Returned<T> returned = ask((machine, now) -> onHandlerReturned(task, context, outcome, libraryThread, now));
         if (submitted != null) {
-            submitted.forEach((attempt, command) -> watch(command, attempt.done()));
+            submitted.forEach((attempt, command) -> watch(returned.machine, command, attempt.done()));
         }
-        return next;
+        return returned.next;
     }
 
-    private Optional<Run<LeasedDelivery<T>>> onHandlerReturned(
+    /** The machine that a handler returned to, and the next run for its thread. */
+    private record Returned<T>(
+            WorkerMachine<LeasedDelivery<T>> machine,
+            @Nullable Run<LeasedDelivery<T>> next) {}
+
+    private Returned<T> onHandlerReturned(
             Task<LeasedDelivery<T>> task,
             HandlerContext context,
             Outcome<LeasedDelivery<T>> outcome,
@@ -461,7 +494,7 @@ final class HandlingWorker<T> implements Worker {
             if (next == null) {
                 contexts.remove(task);
             }
-            return Optional.ofNullable(next);
+            return new Returned<>(machine, next);
         }
     }
 
@@ -475,6 +508,26 @@ final class HandlingWorker<T> implements Worker {
             }
             machine.start(now);
         });
+    }
+
+    /** Replaces the machine, and keeps the handlers that are running. Safe to repeat. */
+    void restart() {
+        List<CompletableFuture<?>> forgotten = ask((machine, now) -> onRestart(now));
+        forgotten.forEach(response -> response.cancel(false));
+    }
+
+    /** Returns the responses that the old machine was waiting for. */
+    private List<CompletableFuture<?>> onRestart(long now) {
+        synchronized (lock) {
+            contexts.entrySet().removeIf(each -> each.getValue().ended || each.getKey().run == null);
+            var next = new WorkerMachine<LeasedDelivery<T>>(options, work.maxBatchSize(), work.fillNanos());
+            next.takeOver(machine, List.copyOf(contexts.keySet()), now);
+            responses.keySet().forEach(request -> request.state = LeaseRequest.State.CANCELLED);
+            List<CompletableFuture<?>> forgotten = List.copyOf(responses.values());
+            responses.clear();
+            machine = next;
+            return forgotten;
+        }
     }
 
     @Override

@@ -228,6 +228,31 @@ final class WorkerMachine<M extends HeldMessage> {
         advance(now);
     }
 
+    /**
+     * Starts this new machine in the place of one that an error may have left inconsistent. The old one's requests and
+     * settlements are forgotten, and a message that it has lost is redelivered when its lease expires.
+     *
+     * @param handlers the old machine's tasks whose handlers will still return
+     */
+    void takeOver(WorkerMachine<M> old, List<Task<M>> handlers, long now) {
+        // The old machine's last effects may have been lost, so a closed worker drains again.
+        state = old.isClosed() && old.state != State.DRAINING ? State.CLOSING : old.state;
+        state = state == State.DISCONNECTED ? State.ACTIVE : state; // the next lease fails again
+        concurrency = old.concurrency;
+        deferPrefetch();
+        for (Task<M> task : handlers) {
+            running.add(task);
+            scheduleLeaseCheck(runOf(task).messages.get(0).leaseNanos(), now);
+        }
+        for (M handled : old.settlements.pendingAcks()) {
+            settlements.gatherAck(List.of(handled), now);
+        }
+        List<M> unstarted = new ArrayList<>();
+        old.buffer.forEach(run -> unstarted.addAll(run.messages));
+        settlements.release(unstarted, now);
+        advance(now);
+    }
+
     // Events from the queue
 
     /**

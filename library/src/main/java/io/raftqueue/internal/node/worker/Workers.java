@@ -2,7 +2,9 @@ package io.raftqueue.internal.node.worker;
 
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,15 +20,14 @@ import org.jspecify.annotations.Nullable;
 public final class Workers {
     private static final long MAX_PREFETCH_BYTES_PER_WORKER = 8 << 20;
 
-    /** The prefetched messages of all workers may use a sixteenth of the heap. */
-    private static final long MAX_PREFETCH_BYTES = Runtime.getRuntime().maxMemory() / 16;
-
     final String nodeId;
     final Clock clock;
     final ScheduledExecutorService timer;
     final Executor callbacks;
     final Runnable closeNode;
-    final HandlerThreads threads = new HandlerThreads();
+    final Supervisor supervisor;
+    final HandlerThreads threads;
+    private final MemoryLimits limits;
 
     /** Set while a thread runs handlers. Not static, because a handler may use several nodes. */
     @SuppressWarnings("ThreadLocalUsage")
@@ -40,7 +41,17 @@ public final class Workers {
      * @param callbacks threads that may run user code
      * @param closeNode runs when the JVM shuts down during {@link Worker#join}
      */
-    public Workers(String nodeId, Clock clock, ScheduledExecutorService timer, Executor callbacks, Runnable closeNode) {
+    public Workers(
+            String nodeId,
+            Clock clock,
+            MemoryLimits limits,
+            Supervisor supervisor,
+            ScheduledExecutorService timer,
+            Executor callbacks,
+            Runnable closeNode) {
+        this.limits = limits;
+        this.supervisor = supervisor;
+        this.threads = new HandlerThreads(supervisor);
         this.nodeId = nodeId;
         this.clock = clock;
         this.timer = timer;
@@ -70,6 +81,11 @@ public final class Workers {
         }
         worker.start();
         return worker;
+    }
+
+    /** Restarts all workers, which an error may have left inconsistent. Their running handlers are not affected. */
+    public void restart() {
+        owners.keySet().forEach(HandlingWorker::restart);
     }
 
     /** Called when the worker is closed and its last handler has returned. */
@@ -108,7 +124,7 @@ public final class Workers {
     }
 
     long prefetchBytesPerWorker() {
-        return Math.min(MAX_PREFETCH_BYTES_PER_WORKER, MAX_PREFETCH_BYTES / Math.max(1, owners.size()));
+        return Math.min(MAX_PREFETCH_BYTES_PER_WORKER, limits.prefetchedMessages() / Math.max(1, owners.size()));
     }
 
     /** Closes the workers of one owner. They drain at the same time. */

@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.OverloadedException;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -15,22 +16,23 @@ final class ClientThreads implements Executor, AutoCloseable {
     private static final long KEEP_ALIVE_SECONDS = 2;
 
     private static final class RequestThread extends Thread {
-        RequestThread(Runnable task, String name) {
+        RequestThread(Runnable task, String name, Supervisor supervisor) {
             super(task, name);
+            setUncaughtExceptionHandler(supervisor);
             setDaemon(true);
         }
     }
 
     private final ExecutorService pool;
 
-    ClientThreads(String name) {
+    ClientThreads(String name, Supervisor supervisor) {
         this.pool = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
                 KEEP_ALIVE_SECONDS,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                task -> new RequestThread(task, name));
+                task -> new RequestThread(task, name, supervisor));
     }
 
     static boolean isRequestThread() {

@@ -6,8 +6,8 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.replica.call.OpenCall;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,7 @@ final class CommandCall extends OpenCall<Result> {
 
     private CommandCall(
             Command command, int size, long responseBytes, Consumer<@Nullable Result> late, long deadline, long now) {
-        super(new CompletableFuture<>(), late, size, command.bodies() > 0 ? size : 0, true, deadline, now);
+        super(new CallFuture<>(), late, size, command.bodies() > 0 ? size : 0, true, deadline, now);
         this.command = command;
         this.responseBytes = responseBytes;
     }

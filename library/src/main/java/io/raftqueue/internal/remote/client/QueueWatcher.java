@@ -93,11 +93,11 @@ final class QueueWatcher {
     private void startPolls() {
         for (Poll poll = nextPoll(); poll != null; poll = nextPoll()) {
             Poll started = poll;
-            var unused = servers.sendAsync(
-                            poll.exchange,
-                            new ClientRequest.Await(poll.queues, POLL_MILLIS),
-                            () -> !lifecycle.isStopped())
-                    .whenComplete((reply, failure) -> onEnded(started, reply, failure));
+            servers.sendAsync(
+                    poll.exchange,
+                    new ClientRequest.Await(poll.queues, POLL_MILLIS),
+                    () -> !lifecycle.isStopped(),
+                    (reply, failure) -> onEnded(started, reply, failure));
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -76,20 +77,20 @@ final class ReadBarrierBatcher {
                 return;
             }
         }
-        var unused = servers.sendAsync(
-                        new Exchange(null, servers.clock),
-                        new ClientRequest.GetStats(List.copyOf(positions.keySet())),
-                        () -> !batch.stream().allMatch(each -> each.call.isDone()))
-                .whenComplete((reply, failure) -> {
+        servers.sendAsync(
+                new Exchange(null, servers.clock),
+                new ClientRequest.GetStats(List.copyOf(positions.keySet())),
+                () -> !batch.stream().allMatch(each -> each.call.isDone()),
+                (reply, failure) -> {
                     try {
-                        if (failure == null) {
+                        if (reply != null) {
                             onResponse.accept(reply);
                         }
                         for (PendingRead each : batch) {
-                            if (failure == null) {
+                            if (reply != null) {
                                 complete(each, positions, reply.response().failures());
                             } else {
-                                each.call.caller.completeExceptionally(failure);
+                                each.call.caller.completeExceptionally(Objects.requireNonNull(failure));
                             }
                         }
                     } finally {

@@ -2,12 +2,14 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.HeapShare;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.httpclient.ServerAddress;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.DeliveryCommand;
@@ -23,12 +25,14 @@ import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClientBackend;
+import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -75,10 +79,9 @@ public final class RemoteReplica implements ClientBackend {
     private final Servers servers;
     private final QueueStatsCache queues = new QueueStatsCache();
     private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
-    private final RequestSender requests;
-    private final ReadBarrierBatcher readBarriers;
-    private final WaitingLeases waitingLeases;
-    private final QueueWatcher watcher;
+    private final Supervisor supervisor;
+    private volatile Requests requests;
+    private volatile List<Future<?>> periodicTasks;
     private final List<BiConsumer<String, Supplier<RuntimeException>>> rejectionListeners =
             new CopyOnWriteArrayList<>();
     private final AtomicBoolean checkingHealth = new AtomicBoolean();
@@ -119,39 +122,72 @@ public final class RemoteReplica implements ClientBackend {
         this.clock = clock;
         this.healthWantedUntil = clock.nanoTime();
         this.healthCheckedAt = healthWantedUntil - MIN_HEALTH_CHECK_INTERVAL_NANOS;
-        this.timer = clock.newScheduler(DaemonThreads.named("raftqueue-" + name + "-deadlines"));
+        this.supervisor = new Supervisor(name);
+        this.timer = clock.newScheduler(supervisor.threads("raftqueue-" + name + "-deadlines"));
         this.calls = new OpenCalls(name, heap);
-        this.threads = new ClientThreads("raftqueue-" + name + "-http");
+        this.threads = new ClientThreads("raftqueue-" + name + "-http", supervisor);
         this.servers = new Servers(servers, tls, token, new ClusterBinding(this::forgetCluster), threads, clock, timer);
-        this.requests = new RequestSender(this.servers, lifecycle, threads, this::onFetchResponse);
-        this.readBarriers = new ReadBarrierBatcher(this.servers, this::onResponse);
-        this.waitingLeases = new WaitingLeases(this.servers, lifecycle, threads, timer, queues, this::onFetchResponse);
-        this.watcher = new QueueWatcher(
-                this.servers,
+        this.requests = newRequests();
+        this.periodicTasks = schedulePeriodicTasks();
+        supervisor.onRecovery(this::recover);
+        supervisor.start();
+    }
+
+    private Requests newRequests() {
+        var waitingLeases = new WaitingLeases(servers, lifecycle, threads, timer, queues, this::onFetchResponse);
+        var watcher = new QueueWatcher(
+                servers,
                 lifecycle,
                 timer,
                 queues,
                 waitingLeases::onArrival,
                 (queue, reason) -> rejectionListeners.forEach(each -> each.accept(queue, reason)));
-        var unused = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(this::tick), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
-        var unusedToo = timer.scheduleWithFixedDelay(
-                DaemonThreads.repeatable(this::probe),
-                PROBE_INTERVAL_MILLIS,
-                PROBE_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
+        return new Requests(
+                new RequestSender(servers, lifecycle, supervisor, threads, this::onFetchResponse),
+                new ReadBarrierBatcher(servers, this::onResponse),
+                waitingLeases,
+                watcher);
+    }
+
+    private List<Future<?>> schedulePeriodicTasks() {
+        return List.of(every(TICK_MILLIS, this::tick), every(PROBE_INTERVAL_MILLIS, this::probe));
+    }
+
+    private Future<?> every(long millis, Runnable task) {
+        return timer.scheduleWithFixedDelay(DaemonThreads.repeatable(task), millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Fails the calls in progress and starts afresh. The old long polls end by themselves, and return what they lease. */
+    private void recover() {
+        periodicTasks.forEach(task -> task.cancel(false));
+        periodicTasks = schedulePeriodicTasks();
+        requests.commands().discard(this::outOfMemoryException);
+        calls.failAll(this::outOfMemoryException, "ran out of memory");
+        calls.failLostCompletions();
+        checkingHealth.set(false);
+        refreshing.clear();
+        requests = newRequests();
+    }
+
+    private OverloadedException outOfMemoryException() {
+        return new OverloadedException("not applied: the JVM of " + name + " ran out of memory; retry is safe");
+    }
+
+    @Override
+    public Supervisor supervisor() {
+        return supervisor;
     }
 
     private void tick() {
         calls.tick(clock.nanoTime(), this::describeState);
-        if (requests.tick()) {
+        if (requests.commands().tick()) {
             checkHealth(); // tells a request that cannot pass from an outage
         }
     }
 
     private void probe() {
-        watcher.queues().forEach(this::refresh);
-        waitingLeases.queues().forEach(this::refresh);
+        requests.watcher().queues().forEach(this::refresh);
+        requests.waitingLeases().queues().forEach(this::refresh);
         if (clock.nanoTime() - healthWantedUntil < 0) {
             checkHealth();
         }
@@ -216,21 +252,31 @@ public final class RemoteReplica implements ClientBackend {
         }
         var call = new CommandCall(
                 command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos, clock.nanoTime());
-        if (calls.admit(call)) {
-            if (!requests.add(call)) {
-                call.reject(closedException());
-            }
-        } else if (command instanceof DeliveryCommand.Ack && requests.hasPendingCallsOnThisThread()) {
-            // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
-            // this thread's sends too.
-            boolean unused = requests.add(call);
+        try {
+            enqueue(call);
+        } catch (VirtualMachineError e) {
+            supervisor.report(e);
+            throw e;
         }
         return call.caller;
     }
 
+    private void enqueue(CommandCall call) {
+        RequestSender sender = requests.commands();
+        if (calls.admit(call)) {
+            if (!sender.add(call)) {
+                call.reject(lifecycle.isStopped() ? closedException() : outOfMemoryException());
+            }
+        } else if (call.command instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
+            // The failed call is never sent, but takes its place in the order. A retry from another thread then follows
+            // this thread's sends too.
+            boolean unused = sender.add(call);
+        }
+    }
+
     @Override
     public boolean hasPendingCallsOnThisThread() {
-        return requests.hasPendingCallsOnThisThread();
+        return requests.commands().hasPendingCallsOnThisThread();
     }
 
     @Override
@@ -265,11 +311,16 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     private CompletableFuture<Void> requestStats(@Nullable String queue, long deadlineNanos) {
-        OpenCall<Void> call = OpenCall.read(new CompletableFuture<>(), deadlineNanos, clock.nanoTime());
+        OpenCall<Void> call = OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime());
         if (lifecycle.isStopped()) {
             call.fail(closedException());
         } else if (calls.admit(call)) {
-            readBarriers.add(queue, call);
+            try {
+                requests.readBarriers().add(queue, call);
+            } catch (VirtualMachineError e) {
+                supervisor.report(e);
+                throw e;
+            }
         }
         return call.caller;
     }
@@ -280,10 +331,15 @@ public final class RemoteReplica implements ClientBackend {
      */
     private void refresh(String queue) {
         if (!lifecycle.isStopped() && refreshing.add(queue)) {
-            timer.execute(() -> {
-                var unused = requestStats(queue, clock.nanoTime() + deadline.toNanos())
-                        .whenComplete((done, failure) -> refreshing.remove(queue));
-            });
+            try {
+                timer.execute(() -> {
+                    var unused = requestStats(queue, clock.nanoTime() + deadline.toNanos())
+                            .whenComplete((done, failure) -> refreshing.remove(queue));
+                });
+            } catch (VirtualMachineError e) {
+                supervisor.report(e);
+                throw e;
+            }
         }
     }
 
@@ -311,14 +367,25 @@ public final class RemoteReplica implements ClientBackend {
     /** Sends a read-only request. */
     private CompletableFuture<ServerReply> sendReadOnly(ClientRequest request, long nanos) {
         long end = clock.nanoTime() + nanos;
-        CompletableFuture<ServerReply> response = servers.sendAsync(
-                new Exchange(null, clock), request, () -> !lifecycle.isStopped() && clock.nanoTime() - end < 0);
-        // An attempt on an unresponsive server may take far longer.
-        Future<?> late = timer.schedule(
-                () -> response.completeExceptionally(new ClosedException("timed out")), nanos, TimeUnit.NANOSECONDS);
+        // The call times out by itself: an attempt on an unresponsive server may take far longer.
+        OpenCall<ServerReply> call = OpenCall.read(new CallFuture<>(), end, clock.nanoTime());
+        CompletableFuture<ServerReply> response = call.caller;
+        if (calls.admit(call) && call.begin()) {
+            servers.sendAsync(
+                    new Exchange(null, clock),
+                    request,
+                    () -> !lifecycle.isStopped() && !response.isDone(),
+                    (reply, failure) -> {
+                        if (reply != null) {
+                            response.complete(reply);
+                        } else {
+                            response.completeExceptionally(Objects.requireNonNull(failure));
+                        }
+                    });
+        }
         return response.handle((reply, failure) -> {
-            late.cancel(false);
-            if (failure instanceof ClosedException) {
+            if (failure instanceof ClosedException
+                    || (failure instanceof NoLeaderException && clock.nanoTime() - end >= 0)) {
                 throw lifecycle.isStopped()
                         ? closedException()
                         : new NoLeaderException(
@@ -402,15 +469,15 @@ public final class RemoteReplica implements ClientBackend {
 
     @Override
     public void watchQueue(String queue, boolean leases) {
-        if (!leases || !waitingLeases.isPolling(queue)) {
-            watcher.watch(queue, leases);
+        if (!leases || !requests.waitingLeases().isPolling(queue)) {
+            requests.watcher().watch(queue, leases);
         }
     }
 
     @Override
     public @Nullable CompletableFuture<Result> leaseOnArrival(
             DeliveryCommand.Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late) {
-        return waitingLeases.start(lease, maxWaitNanos, onLeased, late);
+        return requests.waitingLeases().start(lease, maxWaitNanos, onLeased, late);
     }
 
     @Override
@@ -458,13 +525,14 @@ public final class RemoteReplica implements ClientBackend {
             return;
         }
         try {
-            requests.close(beginShutdown(), this::closedException);
+            requests.commands().close(beginShutdown(), this::closedException);
             calls.close(this::closedException); // first, because it knows which calls may have been applied
             servers.close();
             threads.close();
             timer.shutdownNow();
             heap.close();
         } finally {
+            supervisor.close();
             lifecycle.finishClose();
         }
     }

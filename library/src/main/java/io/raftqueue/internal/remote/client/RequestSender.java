@@ -7,6 +7,7 @@ import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.time.Clock;
@@ -36,6 +37,7 @@ final class RequestSender {
     private final Servers servers;
     private final Clock clock;
     private final Lifecycle lifecycle;
+    private final Supervisor supervisor;
     private final Executor threads;
     private final Consumer<ServerReply> onResponse;
 
@@ -48,11 +50,19 @@ final class RequestSender {
     /** Used under the lock, except where its Javadoc allows otherwise. */
     private final CallOrder order;
 
+    private volatile boolean discarded;
+
     /**
      * @param lifecycle the client's lifecycle, which {@link #close} stops
      * @param onResponse receives each response before the callers do
      */
-    RequestSender(Servers servers, Lifecycle lifecycle, Executor threads, Consumer<ServerReply> onResponse) {
+    RequestSender(
+            Servers servers,
+            Lifecycle lifecycle,
+            Supervisor supervisor,
+            Executor threads,
+            Consumer<ServerReply> onResponse) {
+        this.supervisor = supervisor;
         this.servers = servers;
         this.clock = servers.clock;
         this.lifecycle = lifecycle;
@@ -66,18 +76,22 @@ final class RequestSender {
         this.order = new CallOrder(all);
     }
 
+    private boolean isStopped() {
+        return discarded || lifecycle.isStopped();
+    }
+
     boolean hasPendingCallsOnThisThread() {
         return order.hasPendingCallsOnThisThread();
     }
 
     /**
-     * Adds a call that {@code OpenCalls} has admitted. Returns false if the sender is closed. Never blocks or completes
-     * a caller.
+     * Adds a call that {@code OpenCalls} has admitted. Returns false if the sender is closed or discarded. Never
+     * blocks or completes a caller.
      */
     boolean add(CommandCall call) {
         lock.lock();
         try {
-            if (lifecycle.isStopped()) {
+            if (isStopped()) {
                 return false;
             }
             call.enqueue();
@@ -155,7 +169,7 @@ final class RequestSender {
     /** Makes sure that a thread attends to the lane's next request. */
     @GuardedBy("lock")
     private void wake(Lane lane, long now) {
-        if (lifecycle.isStopped() || nanosUntilReady(lane, now) == Lane.NEVER) {
+        if (isStopped() || nanosUntilReady(lane, now) == Lane.NEVER) {
             return;
         }
         if (lane.senders > lane.inFlight.size()) {
@@ -179,6 +193,9 @@ final class RequestSender {
                     fence(lane, request, request.fenceFor);
                 }
             }
+        } catch (RuntimeException | Error e) {
+            supervisor.report(e); // the lane would wait forever for this thread's request
+            throw e;
         } finally {
             lock.lock();
             try {
@@ -194,7 +211,7 @@ final class RequestSender {
     private @Nullable LaneRequest next(Lane lane) {
         lock.lock();
         try {
-            while (!lifecycle.isStopped() && lane.senders <= lane.inFlight.size() + 1) {
+            while (!isStopped() && lane.senders <= lane.inFlight.size() + 1) {
                 discardDone(lane);
                 if (rejectUnsupported(lane)) {
                     continue;
@@ -281,7 +298,7 @@ final class RequestSender {
             return;
         }
         while (!rollBack(lane, request, outcome)) {
-            if (outcome.isFinal() || lifecycle.isStopped() || request.shouldGiveUp()) {
+            if (outcome.isFinal() || isStopped() || request.shouldGiveUp()) {
                 finish(lane, request, outcome);
                 return;
             }
@@ -337,11 +354,14 @@ final class RequestSender {
         return outcome;
     }
 
-    /** Returns false if an older request has rolled this one back. */
+    /** Returns false if an older request has rolled this one back, or may never end. */
     private boolean awaitOldest(Lane lane, LaneRequest request) {
         lock.lock();
         try {
             while (request.stage != LaneRequest.Stage.ROLLED_BACK && lane.inFlight.peek() != request) {
+                if (discarded) {
+                    return false;
+                }
                 lane.progress.awaitUninterruptibly();
             }
             return request.stage != LaneRequest.Stage.ROLLED_BACK;
@@ -360,11 +380,11 @@ final class RequestSender {
             if (oldest.stage != LaneRequest.Stage.NOT_APPLIED) {
                 return false;
             }
-            while (lane.inFlight.stream().anyMatch(each -> each.stage == LaneRequest.Stage.FIRST_ATTEMPT)) {
+            while (!discarded
+                    && lane.inFlight.stream().anyMatch(each -> each.stage == LaneRequest.Stage.FIRST_ATTEMPT)) {
                 lane.progress.awaitUninterruptibly();
             }
-            if (lifecycle.isStopped()
-                    || lane.inFlight.stream().anyMatch(each -> each.stage != LaneRequest.Stage.NOT_APPLIED)) {
+            if (isStopped() || lane.inFlight.stream().anyMatch(each -> each.stage != LaneRequest.Stage.NOT_APPLIED)) {
                 return false;
             }
             lane.rollBack(!outcome.retryNow, clock.nanoTime());
@@ -397,9 +417,12 @@ final class RequestSender {
                 request.fail(outcome.failure);
             } else {
                 request.fail(request.abandoned(
-                        lifecycle.isStopped()
-                                ? "the client was closed before a server responded"
-                                : "the request did not get through, and the last error was " + servers.lastError()));
+                        discarded
+                                ? "the JVM ran out of memory"
+                                : isStopped()
+                                        ? "the client was closed before a server responded"
+                                        : "the request did not get through, and the last error was "
+                                                + servers.lastError()));
             }
         } finally {
             end(lane, request, queued, tookNanos);
@@ -411,7 +434,9 @@ final class RequestSender {
         try {
             onResponse.accept(reply);
         } catch (RuntimeException | Error e) {
-            LOG.error("a listener for responses failed", e);
+            if (!supervisor.handles(e)) {
+                LOG.error("a listener for responses failed", e);
+            }
         }
     }
 
@@ -489,7 +514,9 @@ final class RequestSender {
         boolean interrupted = false;
         lock.lock();
         try {
-            while (deadlineNanos - clock.nanoTime() > 0 && !lanes.stream().allMatch(Lane::isIdle)) {
+            while (deadlineNanos - clock.nanoTime() > 0
+                    && !discarded
+                    && !lanes.stream().allMatch(Lane::isIdle)) {
                 try {
                     clock.awaitUntil(idle, deadlineNanos);
                 } catch (InterruptedException e) {
@@ -501,12 +528,34 @@ final class RequestSender {
                 Thread.currentThread().interrupt();
             }
             lifecycle.stop(notApplied);
+            return removeUnsent();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Stops sending at once, because an error may have left the lanes inconsistent, and fails the calls that were not
+     * sent. The oldest request of a lane may still deliver its response, so that its messages can be returned.
+     */
+    void discard(Supplier<RuntimeException> notApplied) {
+        discarded = true;
+        for (CommandCall call : removeUnsent()) {
+            call.reject(notApplied.get());
+        }
+    }
+
+    private List<CommandCall> removeUnsent() {
+        lock.lock();
+        try {
             List<CommandCall> unsent = new ArrayList<>();
             for (Lane lane : lanes) {
                 unsent.addAll(lane.waiting);
                 lane.waiting.clear();
                 lane.ready.signalAll();
+                lane.progress.signalAll();
             }
+            idle.signalAll();
             return unsent;
         } finally {
             lock.unlock();

@@ -206,7 +206,10 @@ final class Server implements AutoCloseable {
 
     /** Retries after an error such as OutOfMemoryError, because the fetched messages would otherwise be lost. */
     private static AttemptFailure readFailure(Throwable failure) {
-        LOG.error("a server's response could not be read; retrying", failure);
+        // A logging framework that loads its classes for stack traces on a full heap may never work again.
+        if (!(failure instanceof OutOfMemoryError)) {
+            LOG.error("a server's response could not be read; retrying", failure);
+        }
         return new AttemptFailure(AttemptFailure.Kind.SERVER, String.valueOf(failure), true);
     }
 

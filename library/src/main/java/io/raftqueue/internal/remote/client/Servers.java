@@ -17,10 +17,10 @@ import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.time.Clock;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -221,21 +221,31 @@ final class Servers implements AutoCloseable {
         throw new ClosedException("the response is no longer needed");
     }
 
-    /** Runs {@link #send} on another thread, which completes the future. */
-    CompletableFuture<ServerReply> sendAsync(Exchange exchange, ClientRequest request, BooleanSupplier wanted) {
-        var response = new CompletableFuture<ServerReply>();
+    /**
+     * Runs {@link #send} on another thread.
+     *
+     * @param callback receives the reply or the failure, on that thread. Unlike the callback of a future, it cannot hide an
+     *     error from the thread's supervisor
+     */
+    void sendAsync(
+            Exchange exchange,
+            ClientRequest request,
+            BooleanSupplier wanted,
+            BiConsumer<@Nullable ServerReply, @Nullable Throwable> callback) {
         try {
             threads.execute(() -> {
+                ServerReply reply = null;
+                Throwable failure = null;
                 try {
-                    response.complete(send(exchange, request, wanted));
+                    reply = send(exchange, request, wanted);
                 } catch (RuntimeException | Error e) {
-                    response.completeExceptionally(e);
+                    failure = e;
                 }
+                callback.accept(reply, failure);
             });
         } catch (ClosedException | OverloadedException e) {
-            response.completeExceptionally(e);
+            callback.accept(null, e);
         }
-        return response;
     }
 
     /** Returns the delay after this many consecutive failures: none until all addresses have been tried. */

@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
  * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. When
  * there are many dead letters, it rejects leases from the queues that hold them, because a leased message may become one.
  *
+ * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
+ *
  * <p>In-flight requests count together with the state, because they are about to become part of it.
  */
 public final class HeapCapacity implements AutoCloseable {
@@ -61,6 +63,9 @@ public final class HeapCapacity implements AutoCloseable {
     private volatile long tracked;
     private volatile long dead;
     private volatile long keys;
+
+    /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
+    private volatile boolean heapShort;
 
     /** The queues from which nothing is leased because of dead letters. */
     private volatile Set<String> stoppedQueues = Set.of();
@@ -98,6 +103,7 @@ public final class HeapCapacity implements AutoCloseable {
                 + Math.max(0, now.gapCount() - tracked) * GAP_BYTES
                 + now.labelBytes()
                 - state.used());
+        heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
     }
@@ -135,9 +141,8 @@ public final class HeapCapacity implements AutoCloseable {
         Command command = submitted.unwrap();
         boolean leases = command instanceof DeliveryCommand.Lease;
         // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
-        long limit = leases || command instanceof SendingCommand.AckAndSend
-                ? limits.stateForLeases()
-                : limits.stateForSends();
+        boolean drains = leases || command instanceof SendingCommand.AckAndSend;
+        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
         boolean full = addedBytes > 0 && state.used() + inFlight.used() + addedBytes > limit;
         if (leases && refusesLeases(command.queue())) {
             return leaseRejection(
@@ -157,6 +162,11 @@ public final class HeapCapacity implements AutoCloseable {
                             + " known keys take half of this node's heap, including requests in flight; "
                             + "other sends, takes and leases still work; delete dead letters, shorten "
                             + "deduplicationWindow, or give all nodes more heap");
+        } else if (heapShort && addedBytes > 0 && !drains) {
+            return new OverloadedException("not stored: the heap of this JVM is nearly full after garbage collection;"
+                    + " " + tracked + " tracked messages and " + keys + " known keys take " + (state.used() >> 20)
+                    + " MiB of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
+                    + " the application's own memory, or give it more heap");
         }
         return null;
     }

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.call;
 
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.text.TimeText;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -149,7 +150,9 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         try {
             late.accept(result);
         } catch (RuntimeException | Error e) {
-            LOG.error("the callback for a late result failed", e);
+            if (!Supervisor.handlesOnThisThread(e)) {
+                LOG.error("the callback for a late result failed", e);
+            }
         }
     }
 

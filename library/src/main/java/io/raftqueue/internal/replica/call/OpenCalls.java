@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -23,6 +24,12 @@ public final class OpenCalls {
 
     static final long MAX_WAITING_BYTES = MemoryLimits.WAITING_CALLS;
     private static final long ONE_CALL = 1L << 40;
+
+    /** A completed call is kept this long after its deadline for its derived futures, whose threads may be blocked. */
+    private static final long KEEP_COMPLETED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** The thread that aborts a call completes it well within this time, unless it runs out of memory. */
+    private static final long ABORT_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final String node;
     private final HeapShare heap;
@@ -81,16 +88,45 @@ public final class OpenCalls {
      */
     public void tick(long now, Supplier<String> state) {
         List<OpenCall<?>> overdue = new ArrayList<>();
-        open.removeIf(call -> call.caller.isDone() || (now - call.deadline >= 0 && overdue.add(call)));
+        open.removeIf(call -> {
+            if (call.caller.isDone()) {
+                return !(call.caller instanceof CallFuture<?> future)
+                        || future.areDerivedDone()
+                        || now - call.deadline >= KEEP_COMPLETED_NANOS;
+            } else if (now - call.deadline >= 0) {
+                overdue.add(call); // and stays, in case failing it runs out of memory
+            }
+            return false;
+        });
         if (!overdue.isEmpty()) {
             String text = state.get();
             overdue.forEach(call -> timeOut(call, now, text));
         }
     }
 
+    /** Fails the futures that the outcome of a completed call has not reached: see {@link CallFuture}. */
+    public void failLostCompletions() {
+        for (OpenCall<?> call : open) {
+            if (call.caller instanceof CallFuture<?> future && future.isDone()) {
+                future.failDerived(() -> new OutcomeUnknownException("outcome unknown: the JVM of " + node
+                        + " ran out of memory while the result was delivered; it may have been applied"));
+            }
+        }
+    }
+
     /** Fails all remaining calls at shutdown, such as the one whose task terminated the Raft thread. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
-        for (OpenCall<?> call = open.poll(); call != null; call = open.poll()) {
+        failAll(notApplied, "stopped");
+        open.removeIf(call -> call.caller.isDone());
+    }
+
+    /**
+     * Fails all calls that are not done.
+     *
+     * @param event what happened to the node, for calls that may have been applied
+     */
+    public void failAll(Supplier<? extends RuntimeException> notApplied, String event) {
+        for (OpenCall<?> call : open) {
             if (call.caller.isDone()) {
                 continue;
             }
@@ -101,9 +137,8 @@ public final class OpenCalls {
             }
             call.caller.completeExceptionally(
                     call.mutates && call.get() == Stage.IN_FLIGHT
-                            ? new OutcomeUnknownException("outcome unknown: " + node
-                                    + " stopped before it was confirmed; it may have been applied, or may "
-                                    + "still be")
+                            ? new OutcomeUnknownException("outcome unknown: " + node + " " + event
+                                    + " before it was confirmed; it may have been applied, or may still be")
                             : cause);
         }
     }
@@ -119,7 +154,9 @@ public final class OpenCalls {
         Stage stage = aborted ? Stage.ABORTED : call.get();
         if (stage == Stage.WAITING) { // a client has just requeued it
             timeOut(call, now, state);
-        } else if (stage == Stage.IN_FLIGHT) { // else the raft thread is failing it just now
+        } else if (stage == Stage.ABORTED && !aborted && now - call.deadline >= ABORT_GRACE_NANOS) {
+            call.caller.completeExceptionally(call.timedOutInQueue(now, state));
+        } else if (stage == Stage.IN_FLIGHT) {
             call.caller.completeExceptionally(
                     call.mutates
                             ? new OutcomeUnknownException(

@@ -2,7 +2,6 @@ package io.raftqueue.internal.replica.runtime;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.heap.MemoryLimits;
-import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.call.OpenCalls;
@@ -11,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftThread {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long MAX_PEER_BYTES = MemoryLimits.ofThisProcess().raftInbox();
 
     private record Work(Runnable task, Runnable whenDropped) {}
 
     final Clock clock;
+    private final long maxPeerBytes;
     private final Consumer<Throwable> onFailure;
     private volatile @Nullable Thread thread;
     private volatile boolean stopping;
@@ -73,13 +73,14 @@ final class RaftThread {
     /**
      * @param onFailure called once, on the Raft thread, which then terminates
      */
-    RaftThread(Clock clock, Consumer<Throwable> onFailure) {
+    RaftThread(Clock clock, MemoryLimits limits, Consumer<Throwable> onFailure) {
+        this.maxPeerBytes = limits.raftInbox();
         this.clock = clock;
         this.onFailure = onFailure;
     }
 
-    void start(String node, BatchProcessor core) {
-        Thread raft = DaemonThreads.named("raftqueue-raft-" + node).newThread(() -> run(core));
+    void start(ThreadFactory threads, BatchProcessor core) {
+        Thread raft = threads.newThread(() -> run(core));
         thread = raft;
         raft.start();
     }
@@ -135,7 +136,7 @@ final class RaftThread {
         BatchProcessor core;
         lock.lock();
         try {
-            while (peerBytes > MAX_PEER_BYTES && !terminated) {
+            while (peerBytes > maxPeerBytes && !terminated) {
                 drained.await();
             }
             core = idle;
@@ -164,7 +165,7 @@ final class RaftThread {
         } catch (Throwable e) {
             failed = e;
         }
-        lock.lock();
+        lockWithoutFailing();
         try {
             idle = core;
             failure = failed;
@@ -174,6 +175,17 @@ final class RaftThread {
             wakeAt = next;
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Waiting for the lock allocates memory. If that failed after an inline batch, the Raft thread would wait forever. */
+    private void lockWithoutFailing() {
+        try {
+            lock.lock();
+        } catch (OutOfMemoryError e) {
+            while (!lock.tryLock()) {
+                Thread.onSpinWait();
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.replica.runtime;
 
 import io.raftqueue.NodeOptions;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.List;
@@ -12,8 +13,8 @@ public interface Replica extends QueueBackend, ClusterMember {
      * Starts a replica. When this returns it runs, but may not know a leader yet. The listeners of the options are
      * called on the replica's threads, in order, and must not block.
      */
-    static Replica start(NodeOptions options, Timing timing) {
-        return new RunningReplica(options, timing);
+    static Replica start(NodeOptions options, Timing timing, HeapBudget heap) {
+        return new RunningReplica(options, timing, heap);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.DirectoryInUseException;
 import io.raftqueue.internal.log.LogException;
@@ -30,6 +31,7 @@ import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -77,6 +79,8 @@ final class ReplicaStack {
     private ReplicaStack(
             NodeOptions options,
             Timing timing,
+            HeapBudget heap,
+            Supervisor supervisor,
             ReplicaEvents events,
             RaftChannel.Node node,
             Consumer<Throwable> onFailure)
@@ -85,10 +89,10 @@ final class ReplicaStack {
         this.clock = timing.clock();
         this.onFailure = onFailure;
         String name = options.id().isEmpty() ? "node" : options.id();
-        this.background = clock.newScheduler(DaemonThreads.named("raftqueue-disk-" + name));
-        this.preallocator = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-ahead-" + name));
-        this.fsyncs = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-fsync-" + name));
-        this.completions = Executors.newSingleThreadExecutor(DaemonThreads.named("raftqueue-answers-" + name));
+        this.background = clock.newScheduler(supervisor.threads("raftqueue-disk-" + name));
+        this.preallocator = Executors.newSingleThreadExecutor(supervisor.threads("raftqueue-ahead-" + name));
+        this.fsyncs = Executors.newSingleThreadExecutor(supervisor.threads("raftqueue-fsync-" + name));
+        this.completions = Executors.newSingleThreadExecutor(supervisor.threads("raftqueue-answers-" + name));
         try (Undo undo = new Undo()) {
             undo.add(background::shutdownNow);
             undo.add(preallocator::shutdownNow);
@@ -114,10 +118,11 @@ final class ReplicaStack {
             if (tls != null) {
                 tls.setMemberId(directory.identity().name());
             }
-            this.log = directory.openLog(logOptions(options), CommandCodec::message, task -> run(preallocator, task));
+            this.log = directory.openLog(
+                    logOptions(options, heap.limits()), CommandCodec::message, task -> run(preallocator, task));
             undo.add(log::close);
             String raftAddress = raftAddress();
-            this.raft = new RaftThread(clock, onFailure);
+            this.raft = new RaftThread(clock, heap.limits(), onFailure);
             this.network = new ReplicaNetwork(
                     raft, HostPort.parse("raftAddress", raftAddress, HostPort.Use.CONNECT), options.bindAddress(), tls);
             undo.add(network.connections()::close);
@@ -144,7 +149,7 @@ final class ReplicaStack {
                     clock::nanoTime,
                     clock::currentTimeMillis,
                     events,
-                    HeapBudget.ofThisProcess()));
+                    heap));
             undo.add(core::releaseHeap);
             network.deliverTo(core.inbox());
             this.channel = new RaftChannel(directory.identity().name(), node, log, network.connections());
@@ -155,11 +160,13 @@ final class ReplicaStack {
     static ReplicaStack open(
             NodeOptions options,
             Timing timing,
+            HeapBudget heap,
+            Supervisor supervisor,
             ReplicaEvents events,
             RaftChannel.Node node,
             Consumer<Throwable> onFailure) {
         try {
-            return new ReplicaStack(options, timing, events, node, onFailure);
+            return new ReplicaStack(options, timing, heap, supervisor, events, node, onFailure);
         } catch (DirectoryInUseException | WrongDirectoryException e) {
             throw new IllegalStateException(e.getMessage(), e);
         } catch (LogException e) {
@@ -174,9 +181,9 @@ final class ReplicaStack {
         }
     }
 
-    private static LogOptions logOptions(NodeOptions options) {
+    private static LogOptions logOptions(NodeOptions options, MemoryLimits limits) {
         LogOptions base = LogOptions.defaults();
-        long cache = MemoryLimits.ofThisProcess().logTailCache();
+        long cache = limits.logTailCache();
         LogOptions defaults = base.withFsync(options.fsync()).withTailCacheBytes(cache);
         return options.diskWatermarkBytes() < 0 ? defaults : defaults.withWatermark(options.diskWatermarkBytes(), 0.99);
     }
@@ -217,14 +224,20 @@ final class ReplicaStack {
     }
 
     /**
-     * Runs a recurring task on which callers depend (fsync, or timing out calls) and fails the node on an Error.
-     * Otherwise one OutOfMemoryError would cancel the task, and callers would hang.
+     * Runs a task on which commits depend, and fails the node on an Error. Otherwise it would appear to run.
      */
-    void runOrFailNode(Runnable task) {
+    private void runOrFailNode(Runnable task) {
         try {
             task.run();
         } catch (Error e) {
             onFailure.accept(e);
+        }
+    }
+
+    /** An executor whose thread ran out of memory may have been unable to replace it, and does so with its next task. */
+    void restartThreads() {
+        for (ExecutorService executor : List.of(background, preallocator, fsyncs, completions)) {
+            run(executor, () -> {});
         }
     }
 
@@ -258,14 +271,15 @@ final class ReplicaStack {
 
     /**
      * After a failure, closes the sockets and stops the Raft thread on another thread, then runs {@code callback}
-     * there.
+     * there, which must be safe to repeat.
      */
     void tearDown(Runnable callback) {
+        Runnable close = channel::close;
         Thread thread = DaemonThreads.named(
                         "raftqueue-teardown-" + directory.identity().name())
                 .newThread(() -> {
-                    channel.close();
-                    callback.run();
+                    Supervisor.retryUntilMemoryReturns(close);
+                    Supervisor.retryUntilMemoryReturns(callback);
                 });
         teardown = thread;
         thread.start();

@@ -10,9 +10,11 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.Role;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
+import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -25,6 +27,7 @@ import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.TakeLedger;
+import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.HeapCapacity;
 import io.raftqueue.internal.replica.call.OpenCall;
@@ -47,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -76,33 +80,67 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final ScheduledExecutorService deadlines;
 
     private final Clock clock;
+    private final HeapBudget heap;
+    private final Supervisor supervisor;
+    private volatile Future<?> deadlineTicks;
 
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor();
     private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
+    private final AtomicBoolean tearingDown = new AtomicBoolean();
 
-    RunningReplica(NodeOptions options, Timing timing) {
+    RunningReplica(NodeOptions options, Timing timing, HeapBudget heap) {
+        this.heap = heap;
+        this.supervisor = new Supervisor(options.id().isEmpty() ? "node" : options.id());
         this.clock = timing.clock();
         this.listeners = options.listeners();
         this.stack = Uninterruptible.supply(
-                "raftqueue-start", () -> ReplicaStack.open(options, timing, this, this, this::fail));
+                "raftqueue-start", () -> ReplicaStack.open(options, timing, heap, supervisor, this, this, this::fail));
         this.core = stack.core;
         this.options = options;
         this.published = core.status();
         this.lifecycle = published.lifecycle();
         Uninterruptible.run("raftqueue-start", this::connect);
-        this.deadlines = clock.newScheduler(DaemonThreads.named("raftqueue-deadlines-" + id()));
-        var unused = deadlines.scheduleWithFixedDelay(
-                () -> stack.runOrFailNode(() -> core.calls().tick(clock.nanoTime(), this::describeNode)),
-                TICK_MILLIS,
-                TICK_MILLIS,
-                TimeUnit.MILLISECONDS);
+        this.deadlines = clock.newScheduler(supervisor.threads("raftqueue-deadlines-" + id()));
+        this.deadlineTicks = scheduleDeadlineTicks();
         awaitFirstStatus();
         this.eventLog =
                 new ClusterEventLog(id(), published::status, stack::connectionProblem, this::runMonitors, clock);
         eventLog.start();
+        supervisor.onRecovery(this::recover);
+        supervisor.start();
+    }
+
+    private Future<?> scheduleDeadlineTicks() {
+        return deadlines.scheduleWithFixedDelay(
+                DaemonThreads.repeatable(() -> core.calls().tick(clock.nanoTime(), this::describeNode)),
+                TICK_MILLIS,
+                TICK_MILLIS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** The replicated state is not repaired: if the Raft thread ran out of memory, the node has failed. */
+    private void recover() {
+        Throwable failure = lifecycle.failure();
+        if (failure != null) {
+            tearDown(failure);
+        }
+        deadlineTicks.cancel(false);
+        deadlineTicks = scheduleDeadlineTicks();
+        stack.restartThreads();
+        core.calls().failLostCompletions();
+    }
+
+    @Override
+    public HeapBudget heap() {
+        return heap;
+    }
+
+    @Override
+    public Supervisor supervisor() {
+        return supervisor;
     }
 
     private void runMonitors(NodeStatus status) {
@@ -123,7 +161,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     @Override
     public void start() {
-        stack.raft.start(id(), core.processor());
+        stack.raft.start(supervisor.threads("raftqueue-raft-" + id()), core.processor());
     }
 
     @Override
@@ -180,7 +218,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     private Submission submission(Command command, long growth, Consumer<@Nullable Result> late, long deadlineNanos) {
         command.checkNames();
-        return new Submission(command, growth, new CompletableFuture<>(), late, deadlineNanos, clock.nanoTime());
+        return new Submission(command, growth, new CallFuture<>(), late, deadlineNanos, clock.nanoTime());
     }
 
     @Override
@@ -269,7 +307,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private <T> CompletableFuture<T> read(Supplier<T> reading) {
         long now = clock.nanoTime();
         long deadline = now + options.deadline().toNanos();
-        return enter(OpenCall.<T>read(new CompletableFuture<>(), deadline, now), null, call -> {
+        return enter(OpenCall.<T>read(new CallFuture<>(), deadline, now), null, call -> {
             if (call.begin()) {
                 call.caller.complete(reading.get());
             }
@@ -284,7 +322,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public CompletableFuture<Void> readBarrier(long deadlineNanos) {
         return enter(
-                OpenCall.read(new CompletableFuture<>(), deadlineNanos, clock.nanoTime()),
+                OpenCall.read(new CallFuture<>(), deadlineNanos, clock.nanoTime()),
                 core.rejection(null, 0),
                 core::readBarrier);
     }
@@ -410,8 +448,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         // At the deadline the Raft thread fails the call and reports its progress. This later timeout covers a blocked
         // Raft thread.
         long end = deadlineNanos + MEMBERSHIP_GRACE_NANOS;
-        var change =
-                new OpenCall<JoinOutcome>(new CompletableFuture<>(), ignored -> {}, 0, true, end, clock.nanoTime());
+        var change = new OpenCall<JoinOutcome>(new CallFuture<>(), ignored -> {}, 0, true, end, clock.nanoTime());
         return enter(change, null, call -> {
             if (call.begin()) {
                 core.changeMembership(kind, id, raftAddress, force, call.caller, deadlineNanos);
@@ -422,7 +459,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public CompletableFuture<Void> snapshot() {
         long now = clock.nanoTime();
-        return enter(OpenCall.read(new CompletableFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
+        return enter(OpenCall.read(new CallFuture<>(), now + NO_DEADLINE_NANOS, now), null, call -> {
             if (call.begin()) {
                 core.snapshot(call.caller);
             }
@@ -473,7 +510,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             try {
                 listener.accept(queue);
             } catch (RuntimeException | Error e) {
-                LOG.error("a listener for messages of queue {} failed", queue, e);
+                if (!supervisor.handles(e)) {
+                    LOG.error("a listener for messages of queue {} failed", queue, e);
+                }
             }
         }
     }
@@ -490,15 +529,34 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
 
     /** Fails the node. Called by the Raft thread before it terminates, or by the log. */
     private void fail(Throwable cause) {
-        if (!lifecycle.fail(cause)) {
+        if (lifecycle.fail(cause)) {
+            try {
+                tearDown(cause);
+            } catch (OutOfMemoryError e) {
+                supervisor.report(e);
+            }
+        }
+    }
+
+    private void tearDown(Throwable cause) {
+        if (!tearingDown.compareAndSet(false, true)) {
             return;
         }
-        LOG.debug("node {} stops", id(), cause);
-        stack.tearDown(() -> {
-            failCalls("this node stopped: " + cause.getMessage());
-            stack.deleteFilesIfRejected(cause);
-            notifyListeners(l -> l.failed(cause));
-        });
+        try {
+            LOG.debug("node {} stops", id(), cause);
+            stack.tearDown(() -> {
+                if (supervisor.handles(cause)) {
+                    Supervisor.awaitMemory();
+                }
+                failCalls("this node stopped: " + cause.getMessage());
+                releaseCallers(); // also if an earlier attempt ran out of memory halfway
+                stack.deleteFilesIfRejected(cause);
+                notifyListeners(l -> l.failed(cause));
+            });
+        } catch (OutOfMemoryError e) {
+            tearingDown.set(false);
+            throw e;
+        }
     }
 
     /**
@@ -560,6 +618,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             return true;
         } finally {
             failCalls("this node was closed");
+            supervisor.close();
             deadlines.shutdownNow();
             lifecycle.finishClose();
         }

@@ -29,7 +29,8 @@ class HeapCapacityTest {
     private static final MessageBody GROUPED =
             new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
 
-    private final HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000), () -> 0);
+    private long retainedHeap;
+    private HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000, () -> retainedHeap), () -> 0);
     private final QueueState state = new QueueState();
     private long serial;
     private long time;
@@ -51,6 +52,32 @@ class HeapCapacityTest {
 
         apply(new DeliveryCommand.Delete("q", 1));
         assertThat(isRejected(sendDelayed())).isFalse();
+    }
+
+    @Test
+    void heapThatTheApplicationFillsRejectsOnlyWhatWouldGrow() {
+        retainedHeap = 520_000;
+        assertThat(isRejected(sendDelayed())).as("with a negligible state").isFalse();
+
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        apply(new Command.Send("q", PLAIN));
+        assertThat(isRejected(sendDelayed())).isTrue();
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
+        assertThat(isRejected(lease())).isFalse();
+
+        retainedHeap = 500_000;
+        assertThat(isRejected(sendDelayed())).isFalse();
+    }
+
+    @Test
+    void limitedNodeBehavesAsOnASmallerHeap() {
+        var whole = new HeapBudget(1L << 30);
+        long free = whole.free();
+        capacity = new HeapCapacity(whole.limitedTo(600_000), () -> 0);
+
+        delayedMessagesAreBoundedByHeap();
+
+        assertThat(whole.free()).as("what is left for other nodes").isLessThan(free - 290_000);
     }
 
     /** Otherwise several concurrent large batches would each be admitted. */

@@ -15,6 +15,7 @@ import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNode;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ReplicatedNode;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
@@ -71,7 +72,9 @@ class EngineCallbacksTest {
                 false,
                 List.of());
         node = ReplicatedNode.withBackend(
-                options, Clock.SYSTEM, nodeOptions -> replica = new RunningReplica(nodeOptions, Timing.DEFAULT));
+                options,
+                Clock.SYSTEM,
+                nodeOptions -> replica = new RunningReplica(nodeOptions, Timing.DEFAULT, HeapBudget.ofThisProcess()));
         node.awaitReady(DEFAULT_TIMEOUT);
         handle = node.unwrap(RaftHandle.class);
     }

@@ -3,6 +3,8 @@ package io.raftqueue.internal.replica.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.replica.BatchProcessor;
 import io.raftqueue.internal.replica.ClockSample;
 import io.raftqueue.internal.replica.CoreProbe;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class RaftThreadTest implements BatchProcessor {
     private final CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    private final RaftThread raft = new RaftThread(Clock.SYSTEM, failure::complete);
+    private final RaftThread raft = new RaftThread(Clock.SYSTEM, MemoryLimits.ofThisProcess(), failure::complete);
     private final Supplier<ClockSample> clocks = CoreProbe.systemClocks();
     private final AtomicInteger inside = new AtomicInteger();
     private final AtomicInteger overlaps = new AtomicInteger();
@@ -39,7 +41,7 @@ class RaftThreadTest implements BatchProcessor {
 
     @BeforeEach
     void startThread() {
-        raft.start("node", this);
+        raft.start(DaemonThreads.named("raftqueue-raft-node"), this);
     }
 
     @AfterEach

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Envelope;
 import io.raftqueue.internal.consensus.RaftMessage.AppendRequest;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.replica.BatchProcessor;
@@ -29,7 +31,7 @@ class ReplicaNetworkTest implements BatchProcessor {
     private static final long PROCESS = 77;
 
     private final ReplicaFacade core = new ReplicaFacade(new IsolatedCore().environment(new Begin.Join("app1:3001")));
-    private final RaftThread raft = new RaftThread(Clock.SYSTEM, failure -> {});
+    private final RaftThread raft = new RaftThread(Clock.SYSTEM, MemoryLimits.ofThisProcess(), failure -> {});
 
     /** This happens when a plaintext connection is replaced by a TLS connection. */
     @Test
@@ -38,7 +40,7 @@ class ReplicaNetworkTest implements BatchProcessor {
         var plain = new HostPort("app1", 40_001);
         var secure = new HostPort("app1", 40_002);
         network.deliverTo(core.inbox());
-        raft.start("node02", this);
+        raft.start(DaemonThreads.named("raftqueue-raft-node02"), this);
         try {
             network.onGreeting(plain, PROCESS);
             network.onFrame(plain, ByteBuffer.wrap(firstEntries()), false);

@@ -4,6 +4,7 @@ import io.raftqueue.NodeListener;
 import io.raftqueue.NodeOptions;
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.RaftNodeBuilder;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.node.ClusterFixture;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
@@ -65,7 +66,8 @@ public final class ReplicasFixture extends ClusterFixture {
                         true,
                         false,
                         listeners),
-                Timing.DEFAULT);
+                Timing.DEFAULT,
+                HeapBudget.ofThisProcess());
     }
 
     public RunningReplica replica(int i) {

@@ -1,0 +1,90 @@
+package io.raftqueue.internal.node;
+
+import io.raftqueue.KeyReusedException;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeListener;
+import io.raftqueue.OverloadedException;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueSettings;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.spi.ExpiresBeforeDeliveryException;
+import io.raftqueue.internal.text.TimeText;
+
+/** Turns the state machine's refusals into exceptions that state the cause and the remedy. */
+final class Refusals {
+    private final ReplicatedNode node;
+    private final NodeListener listeners;
+
+    /** @param listeners are told when a queue is full */
+    Refusals(ReplicatedNode node, NodeListener listeners) {
+        this.node = node;
+        this.listeners = listeners;
+    }
+
+    /**
+     * @param number see {@link Payloads#describe}
+     */
+    IllegalArgumentException expiresBeforeDelivery(String queue, int number) {
+        QueueSettings defaults = node.settings(queue);
+        return new ExpiresBeforeDeliveryException("nothing was sent to queue " + queue
+                + ": " + Payloads.describe(number, "a message")
+                + " would expire after its time to live, before it can be received after its delay; both"
+                + " count from the send, and are the queue's (" + TimeText.of(defaults.timeToLive()) + " and "
+                + TimeText.of(defaults.delay())
+                + ") unless the send sets them: use a longer time to live or a shorter delay");
+    }
+
+    /** Returns the exception for a command that the state machine rejected. */
+    RaftQueueException of(String queue, Result result) {
+        if (!(result instanceof Result.Refused refused)) {
+            throw new IllegalStateException("queue " + queue + " returned an unexpected result: " + result);
+        }
+        int number = refused.at() + 1;
+        return switch (refused.reason()) {
+            case QUEUE_FULL -> queueFull(queue);
+            case TOO_MANY_QUEUES ->
+                new QueueFullException("queue " + queue + " was not created: there are " + QueueState.DEFAULT_MAX_QUEUES
+                        + " queues, which is the maximum; delete one");
+            case KEY_REUSED ->
+                new KeyReusedException("nothing was sent to queue " + queue
+                        + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))
+                        + " belongs to a message with different content, sent within the deduplication window of "
+                        + TimeText.of(node.settings(queue).deduplicationWindow()));
+            case TOO_MANY_KEYS ->
+                new OverloadedException("not applied: nothing was sent to queue " + queue
+                        + ": the limit on idempotency keys is reached; send without a key, or retry when "
+                        + "older keys have expired");
+            case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
+            case TOO_LARGE ->
+                new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")
+                        + " is larger than the " + node.settings(queue).maxMessageBytes() + " bytes that queue " + queue
+                        + " accepts (its setting maxMessageBytes); send a reference, or raise the limit");
+            case NO_SUCH_QUEUE,
+                    LEASED,
+                    NO_SUCH_SESSION,
+                    REQUEST_OVER,
+                    PASSED_OVER,
+                    QUEUE_REQUIRED,
+                    QUEUE_EXISTS,
+                    FIFO_FIXED,
+                    TOO_MANY_LABELS,
+                    NO_DEAD_LETTER_QUEUE,
+                    DEAD_LETTER_KIND,
+                    DEAD_LETTER_CYCLE ->
+                throw new IllegalStateException(
+                        "the caller must handle " + refused.reason() + " of queue " + queue + " itself");
+        };
+    }
+
+    private QueueFullException queueFull(String queue) {
+        ReplicatedQueueStats stats = node.backend.queueStats(queue);
+        listeners.queueFull(queue);
+        return new QueueFullException("queue " + queue + " is full: "
+                + (stats == null ? "it was deleted since" : stats.describeUsage())
+                + "; nothing was stored: consume or purge messages, or raise the limit. "
+                + node.backend.describeState());
+    }
+}

@@ -1,0 +1,155 @@
+package io.raftqueue.internal.node;
+
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueException;
+import io.raftqueue.Worker;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.internal.httpclient.ServerAddresses;
+import io.raftqueue.internal.time.Clock;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A client's code reads its clock everywhere, also under locks and between the steps of a change. A clock that throws an
+ * OutOfMemoryError therefore interrupts it as a full heap does. {@code OutOfMemoryIT} fills a real one.
+ */
+@Tag("gate")
+class ErrorRecoveryTest {
+    private final RaftNode server = RaftNode.temporary();
+    private final HttpAdapter http =
+            HttpAdapter.builder(server).address("localhost:0").start();
+
+    /** The reading of the clock that takes this to 0 fails. */
+    private final AtomicInteger untilError = new AtomicInteger();
+
+    private final ConnectedClient client = new ConnectedClient(
+            ServerAddresses.parse(List.of(http.address())).all(),
+            null,
+            () -> null,
+            ofSeconds(20),
+            1_000,
+            4_000,
+            failingClock());
+    private final RaftQueue<String> queue = client.queue("orders", PayloadCodec.string());
+    private final Set<String> handled = ConcurrentHashMap.newKeySet();
+
+    private Clock failingClock() {
+        return (Clock) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Clock.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("nanoTime") && untilError.decrementAndGet() == 0) {
+                        throw new OutOfMemoryError("injected");
+                    }
+                    try {
+                        return method.invoke(Clock.SYSTEM, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+
+    @AfterEach
+    void close() {
+        untilError.set(0);
+        client.close();
+        http.close();
+        server.close();
+    }
+
+    /** Returns once a recovery that begins after this call has ended. */
+    private void recover() throws InterruptedException {
+        var recovered = new CountDownLatch(1);
+        var supervisor = ((ReplicatedNode) queue.node()).backend.supervisor();
+        supervisor.onRecovery(recovered::countDown);
+        supervisor.report(new OutOfMemoryError("injected"));
+        recovered.await();
+    }
+
+    @Test
+    void everyCallEndsAndEveryStoredMessageIsHandled() {
+        queue.configure(settings -> settings.lease(ofSeconds(1)));
+        queue.subscribe(4, delivery -> handled.add(delivery.payload()));
+
+        for (int round = 1; round <= Integer.getInteger("errors.rounds", 60); round++) {
+            untilError.set(round);
+            List<CompletableFuture<?>> sends = new ArrayList<>();
+            Set<String> stored = ConcurrentHashMap.newKeySet();
+            for (int i = 0; i < 3; i++) {
+                String payload = round + "." + i;
+                try {
+                    sends.add(queue.sendAsync(payload).thenRun(() -> stored.add(payload)));
+                } catch (OutOfMemoryError onThisThread) {
+                    // the application's request fails
+                }
+            }
+            await("the error of round " + round).until(() -> untilError.get() <= 0);
+            await("the sends of round " + round).until(() -> sends.stream().allMatch(CompletableFuture::isDone));
+            String probe = "after " + round;
+            await(probe).ignoreExceptionsInstanceOf(RaftQueueException.class).until(() -> queue.send(probe) > 0);
+            stored.add(probe);
+            await().untilAsserted(() -> assertThat(handled).containsAll(stored));
+        }
+    }
+
+    @Test
+    void runningHandlerKeepsItsSlotAndItsLease() throws Exception {
+        var started = new CountDownLatch(1);
+        var finish = new CountDownLatch(1);
+        queue.sendAll(List.of("slow", "next"));
+        Worker worker = queue.subscribe(1, delivery -> {
+            started.countDown();
+            finish.await();
+            handled.add(delivery.payload() + " " + delivery.deliveryCount());
+        });
+        started.await();
+
+        recover();
+
+        assertThat(worker.running()).isEqualTo(1);
+        finish.countDown();
+        await().until(() -> server.queueStats("orders").acked() == 2);
+        assertThat(handled).containsExactlyInAnyOrder("slow 1", "next 1");
+    }
+
+    @Test
+    void pausedWorkerStaysPaused() throws Exception {
+        Worker worker = queue.subscribe(1, delivery -> handled.add(delivery.payload()));
+        worker.resize(3);
+        worker.pause();
+
+        recover();
+
+        assertThat(worker.isPaused()).isTrue();
+        assertThat(worker.concurrency()).isEqualTo(3);
+    }
+
+    @Test
+    void waitingCallerFailsAndTheNextIsServed() throws Exception {
+        CompletableFuture<String> waiting = queue.pollAsync(ofSeconds(600));
+
+        recover();
+
+        assertThatThrownBy(waiting::join)
+                .hasCauseInstanceOf(OutcomeUnknownException.class)
+                .hasMessageContaining("ran out of memory");
+        queue.send("order");
+        assertThat(queue.take()).isEqualTo("order");
+    }
+}
