@@ -14,6 +14,7 @@ import java.nio.LongBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -31,6 +32,10 @@ class ClientRedeployTest {
                     RaftQueue.connect(PayloadCodec.string()).to(server).open()) {
                 queue.send("order");
                 queue.poll();
+                queue.send("another");
+                var handled = new CompletableFuture<String>();
+                queue.subscribe(2, delivery -> handled.complete(delivery.payload()));
+                handled.join();
             }
         }
     }

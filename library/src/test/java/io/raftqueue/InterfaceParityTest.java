@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MoveDeadLetters;
+import io.raftqueue.internal.queue.ShortenDelays;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
@@ -100,6 +101,8 @@ class InterfaceParityTest {
                         .filter(type -> type.isRecord() && type.isAssignableTo(Command.class))
                         // The leader submits it for the setting deadLetterQueue, and its own package builds it.
                         .filter(type -> !type.isEquivalentTo(MoveDeadLetters.class))
+                        // The leader submits it after its machine has slept.
+                        .filter(type -> !type.isEquivalentTo(ShortenDelays.class))
                         .filter(type -> type.getConstructorCallsToSelf().stream()
                                 .allMatch(call ->
                                         call.getOriginOwner().getPackage().equals(type.getPackage()))))

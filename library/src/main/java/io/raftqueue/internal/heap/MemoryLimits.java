@@ -62,11 +62,6 @@ public record MemoryLimits(long heap) {
         return heap / 4;
     }
 
-    /** Messages that the workers of one node or client have prefetched. */
-    public long prefetchedMessages() {
-        return heap / 16;
-    }
-
     /** The request bodies in flight on one HTTP server, and as much again for its unread responses. */
     public long httpBodies() {
         return Math.max(32 * MIB, heap / 8);

@@ -65,9 +65,4 @@ public record ShortenDelays(String queue, long millis, long belowId, long belowE
         }
         return new Result.Done();
     }
-
-    @Override
-    public Result resultForMissingQueue(BatchContext batch) {
-        return new Result.Done();
-    }
 }

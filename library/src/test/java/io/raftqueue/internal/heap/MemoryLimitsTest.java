@@ -14,8 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("deterministic")
 class MemoryLimitsTest {
     /** Every other limit counts as outside the budget, so that a new one cannot be forgotten here. */
-    private static final Set<String> WITHIN_BUDGET =
-            Set.of("stateForSends", "stateForLeases", "deadLetters", "fetchedMessages", "httpBodies");
+    private static final Set<String> WITHIN_BUDGET = Set.of(
+            "stateInShortHeap", "stateForSends", "stateForLeases", "deadLetters", "fetchedMessages", "httpBodies");
 
     private static Map<String, Long> all(MemoryLimits limits) throws ReflectiveOperationException {
         Map<String, Long> all = new TreeMap<>();

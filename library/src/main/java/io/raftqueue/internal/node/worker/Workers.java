@@ -27,7 +27,9 @@ public final class Workers {
     final Runnable closeNode;
     final Supervisor supervisor;
     final HandlerThreads threads;
-    private final MemoryLimits limits;
+
+    /** The prefetched messages of all workers may use a sixteenth of the heap. */
+    private final long maxPrefetchBytes;
 
     /** Set while a thread runs handlers. Not static, because a handler may use several nodes. */
     @SuppressWarnings("ThreadLocalUsage")
@@ -49,7 +51,7 @@ public final class Workers {
             ScheduledExecutorService timer,
             Executor callbacks,
             Runnable closeNode) {
-        this.limits = limits;
+        this.maxPrefetchBytes = limits.heap() / 16;
         this.supervisor = supervisor;
         this.threads = new HandlerThreads(supervisor);
         this.nodeId = nodeId;
@@ -124,7 +126,7 @@ public final class Workers {
     }
 
     long prefetchBytesPerWorker() {
-        return Math.min(MAX_PREFETCH_BYTES_PER_WORKER, limits.prefetchedMessages() / Math.max(1, owners.size()));
+        return Math.min(MAX_PREFETCH_BYTES_PER_WORKER, maxPrefetchBytes / Math.max(1, owners.size()));
     }
 
     /** Closes the workers of one owner. They drain at the same time. */

@@ -18,7 +18,18 @@ final class BodyCache {
     /** Large, because many callers may browse concurrently, and each reads its bodies slightly later. */
     private static final int MAX_BROWSED = 65_536;
 
-    record BodyLocation(long queue, long body) {}
+    /** Java 17 keeps the class whose generated methods it linked last, which would pin a redeployed application. */
+    record BodyLocation(long queue, long body) {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof BodyLocation that && queue == that.queue && body == that.body;
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * Long.hashCode(queue) + Long.hashCode(body);
+        }
+    }
 
     /**
      * The body or error text of a browsed message.
