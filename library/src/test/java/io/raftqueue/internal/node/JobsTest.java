@@ -341,7 +341,8 @@ class JobsTest {
 
         MessageStatus<String> status = queue.find(own);
         assertThat(status.error()).isEqualTo("java.lang.IllegalStateException: a");
-        assertThat(status.until()).isAfter(Instant.now().plus(LONG).minusSeconds(300));
+        Instant due = Instant.now().plus(LONG);
+        assertThat(status.until()).isBetween(due.minusSeconds(300), due.plusSeconds(1));
         assertThat(queue.find(broken).until()).isBefore(Instant.now().plusSeconds(121));
     }
 

@@ -399,4 +399,18 @@ class PutBackTest {
         batch.putBack().join();
         assertThat(numbers.poll()).as("another caller has it").isNull();
     }
+
+    @Test
+    void theLargestBatchIsPutBackWhole() throws InterruptedException {
+        queue.sendAll(messages(1_000).subList(0, 500));
+        queue.sendAll(messages(1_000).subList(500, 1_000));
+        TakenMessages<String> batch = queue.pollAsync(1_000, LONG).join();
+        assertThat(batch.messages()).hasSize(1_000);
+
+        batch.putBack().join();
+
+        assertThat(queue.poll(1_000, Duration.ZERO))
+                .extracting(Message::payload)
+                .isEqualTo(messages(1_000));
+    }
 }

@@ -128,4 +128,54 @@ class WorkerTimingTest {
         assertThat(acked()).isEqualTo(1);
         assertThat(interrupted).isNotDone();
     }
+
+    @Test
+    void batchStartsWhenItsFillTimeExpires() {
+        queue.send("alone");
+        queue.subscribe(
+                WorkerOptions.of(1).prefetch(0),
+                10,
+                ofMillis(400),
+                batch -> started.complete(batch.all().get(0)));
+
+        clock.awaitDeadlineIn(ofMillis(400));
+        assertThat(started).isNotDone();
+        clock.advance(ofMillis(400));
+
+        await().until(started::isDone);
+    }
+
+    @Test
+    void closingANodeWaitsThreeSecondsForATakeInFlight() {
+        queue.send("taken");
+        replica.hold();
+        CompletableFuture<String> taken = queue.pollAsync(ofSeconds(600));
+        await().until(() -> replica.heldCommands() == 1);
+        Future<Boolean> closed = closeOnNewThread(node);
+
+        // Closing polls every millisecond, so each such deadline shows that it is still waiting.
+        for (long millis : new long[] {1_000, 1_990}) {
+            clock.awaitDeadlineIn(ofMillis(1));
+            clock.advance(ofMillis(millis));
+        }
+        clock.awaitDeadlineIn(ofMillis(1));
+        clock.advance(ofMillis(10));
+
+        await().until(() -> closed.isDone() && taken.isDone());
+    }
+
+    @Test
+    void failedPutBackIsRetriedAfter100Milliseconds() {
+        queue.send("returned");
+        var taken = queue.pollAsync(1, ofSeconds(600)).join();
+        replica.leaderless(true);
+        CompletableFuture<Void> returned = taken.putBack();
+
+        clock.awaitDeadlineIn(ofMillis(100));
+        replica.leaderless(false);
+        clock.advance(ofMillis(100));
+
+        await().until(returned::isDone);
+        assertThat(replica.putBacks).hasValue(1);
+    }
 }

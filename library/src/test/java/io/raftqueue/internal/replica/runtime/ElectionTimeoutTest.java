@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.internal.consensus.ConsensusOptions;
 import io.raftqueue.internal.replica.CoreProbe;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,5 +40,11 @@ class ElectionTimeoutTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("electionTimeout is ")
                 .hasMessageEndingWith("it must be 250ms to 30s");
+    }
+
+    @Test
+    void queueBuilderPassesTheOptionToItsNode() {
+        assertThatThrownBy(() -> RaftQueue.builder(String.class).electionTimeout(Duration.ZERO))
+                .hasMessageStartingWith("electionTimeout is ");
     }
 }

@@ -1,0 +1,108 @@
+package io.raftqueue.internal.node.worker;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.WorkerOptions;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The exact delays of a worker's state machine, which the simulations bound only loosely. */
+@Tag("deterministic")
+class WorkerDelaysTest {
+    private record Message(long id, long leaseDeadline) implements HeldMessage {
+        @Override
+        public long queueUid() {
+            return 1;
+        }
+
+        @Override
+        public int size() {
+            return 1;
+        }
+
+        @Override
+        public int deliveryCount() {
+            return 1;
+        }
+
+        @Override
+        public long leaseNanos() {
+            return ofSeconds(30).toNanos();
+        }
+
+        @Override
+        public boolean isSettled() {
+            return false;
+        }
+
+        @Override
+        public boolean hasEnded() {
+            return false;
+        }
+
+        @Override
+        public boolean isAckUrgent() {
+            return false;
+        }
+    }
+
+    private final WorkerMachine<Message> machine =
+            new WorkerMachine<>(WorkerOptions.of(1).prefetch(0).maxRun(ofSeconds(3)), 1, 0);
+
+    private LeaseRequest start() {
+        machine.start(0);
+        return ((Effect.Lease<Message>) take(Effect.Lease.class)).request();
+    }
+
+    private Effect<Message> take(Class<?> type) {
+        return machine.takeEffects().stream()
+                .filter(type::isInstance)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void assertFirstHappensAt(Duration time, Class<?> type) {
+        for (long now = 0; now < time.toNanos(); now += ofMillis(1).toNanos()) {
+            machine.tick(now);
+            assertThat(machine.takeEffects()).noneMatch(type::isInstance);
+        }
+        machine.tick(time.toNanos());
+        assertThat(machine.takeEffects()).anyMatch(type::isInstance);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TRANSIENT, 200", "NOT_ALLOWED, 2000"})
+    void failedLeaseIsRetried(Failure failure, long millis) {
+        machine.leaseFailed(start(), failure, 0);
+
+        assertFirstHappensAt(ofMillis(millis), Effect.Lease.class);
+    }
+
+    @Test
+    void failedRenewalIsRetriedAfter200Milliseconds() {
+        machine.leased(start(), List.of(new Message(1, 0)), 20, Long.MAX_VALUE, 0);
+        assertThat(machine.takeEffects()).anyMatch(Effect.Extend.class::isInstance);
+
+        machine.extended(false, 0, 0);
+
+        assertFirstHappensAt(ofMillis(200), Effect.Extend.class);
+    }
+
+    @Test
+    void maxRunExcludesTheWaitForAThread() {
+        machine.leased(start(), List.of(new Message(1, ofSeconds(30).toNanos())), 20, Long.MAX_VALUE, 0);
+        Task<Message> task = ((Effect.Start<Message>) take(Effect.Start.class)).task();
+        assertThat(machine.taskStarted(task, ofSeconds(2).toNanos())).isNotNull();
+
+        machine.tick(ofSeconds(4).toNanos());
+        assertThat(machine.takeEffects()).noneMatch(Effect.Overdue.class::isInstance);
+        machine.tick(ofSeconds(5).toNanos());
+        assertThat(machine.takeEffects()).anyMatch(Effect.Overdue.class::isInstance);
+    }
+}
