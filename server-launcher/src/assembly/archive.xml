@@ -12,6 +12,11 @@
       <lineEnding>unix</lineEnding>
     </file>
     <file>
+      <source>queue.cmd</source>
+      <fileMode>0644</fileMode>
+      <lineEnding>dos</lineEnding>
+    </file>
+    <file>
       <source>${project.build.directory}/queue.jar</source>
       <fileMode>0644</fileMode>
     </file>

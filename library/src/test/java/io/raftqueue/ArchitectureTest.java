@@ -40,6 +40,7 @@ class ArchitectureTest {
     private static final String REPLICA = INTERNAL + "replica";
     private static final String REMOTE = INTERNAL + "remote";
     private static final String HTTP = INTERNAL + "http";
+    private static final String PLATFORM = INTERNAL + "platform..";
     private static final String TIME = INTERNAL + "time..";
 
     private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
@@ -61,7 +62,7 @@ class ArchitectureTest {
         return Stream.of(
                 rule("io.raftqueue.codec..", "com.fasterxml.jackson..", "org.slf4j.."),
                 rule(INTERNAL + "text.."),
-                rule(INTERNAL + "access..", INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
+                rule(INTERNAL + "access..", PLATFORM, INTERNAL + "text..", "javax.crypto..", "org.slf4j.."),
                 rule(
                         INTERNAL + "tls..",
                         API,
@@ -73,12 +74,14 @@ class ArchitectureTest {
                 rule(INTERNAL + "spi..", API, INTERNAL + "queue..", INTERNAL + "remote..", INTERNAL + "tls.."),
                 rule(INTERNAL + "wire.."),
                 rule(TIME),
+                rule(PLATFORM),
                 rule(INTERNAL + "lifecycle..", "org.slf4j.."),
                 rule(INTERNAL + "heap.."),
                 rule(INTERNAL + "queue..", INTERNAL + "text..", INTERNAL + "wire.."),
                 rule(INTERNAL + "consensus..", INTERNAL + "wire.."),
                 rule(
                         INTERNAL + "log..",
+                        PLATFORM,
                         INTERNAL + "heap..",
                         INTERNAL + "wire..",
                         INTERNAL + "consensus..",
@@ -154,6 +157,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         REPLICA + ".offline..",
+                        PLATFORM,
                         API,
                         INTERNAL + "text..",
                         INTERNAL + "tls..",
@@ -185,6 +189,7 @@ class ArchitectureTest {
                         "org.slf4j.."),
                 rule(
                         INTERNAL + "node..",
+                        PLATFORM,
                         TIME,
                         API,
                         INTERNAL + "lifecycle..",
@@ -268,7 +273,7 @@ class ArchitectureTest {
                         "com.fasterxml.jackson..",
                         "javax.net.ssl..",
                         "org.slf4j.."),
-                rule("io.raftqueue.testing..", API, INTERNAL + "text..", INTERNAL + "node.."),
+                rule("io.raftqueue.testing..", API, PLATFORM, INTERNAL + "text..", INTERNAL + "node.."),
                 rule(INTERNAL + "settings..", API, INTERNAL + "text..", INTERNAL + "queue.."),
                 rule(
                         "io.raftqueue.jmx..",
@@ -457,6 +462,7 @@ class ArchitectureTest {
                         INTERNAL + "net..",
                         INTERNAL + "tls..",
                         INTERNAL + "log.disk..",
+                        PLATFORM,
                         REPLICA + ".offline..")
                 .should(new ArchCondition<JavaClass>("use the machine's clock") {
                     @Override

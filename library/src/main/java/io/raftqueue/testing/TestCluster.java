@@ -4,6 +4,7 @@ import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Role;
 import io.raftqueue.internal.node.ReplicatedNode;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.text.TimeText;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,7 +13,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * A temporary in-process cluster for integration tests. It uses free loopback ports and a temporary directory, and
@@ -191,10 +190,8 @@ public final class TestCluster implements AutoCloseable {
     public void close() {
         running.values().forEach(RaftNode::close);
         running.clear();
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
+        try {
+            PortableFiles.deleteTree(directory);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot delete " + directory + ": " + e.getMessage(), e);
         }

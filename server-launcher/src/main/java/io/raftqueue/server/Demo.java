@@ -3,6 +3,8 @@ package io.raftqueue.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.MemberStatus;
 import io.raftqueue.NodeListener;
+import io.raftqueue.internal.platform.Platform;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.NodeClient.Response;
@@ -13,16 +15,13 @@ import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
-import org.jspecify.annotations.Nullable;
 
 /** The demo: starts three nodes, sends and receives through all of them, and prints each step as a curl command. */
 final class Demo implements AutoCloseable {
@@ -128,7 +127,7 @@ final class Demo implements AutoCloseable {
         print("Join the other two nodes to the first:");
         for (Settings settings : nodes.subList(1, NODES)) {
             String body = settings.joinBody();
-            print("  curl -X POST -d '" + body + "' " + url(0, "/join"));
+            print("  curl -X POST -d " + Platform.quote(body) + " " + url(0, "/join"));
             Response response = client.post(http(0), "/join", body);
             check("HTTP 201", response.status() == 201, response);
         }
@@ -165,12 +164,15 @@ final class Demo implements AutoCloseable {
     }
 
     private static String comment(int node) {
-        return "{\"timestamp\":\"2022-05-15T17:19:0%dZ\",\"author\":\"John Doe\",\"content\":\"Comment %d.\"}"
-                .formatted(node + 1, node + 1);
+        return String.format(
+                Locale.ROOT,
+                "{\"timestamp\":\"2022-05-15T17:19:0%dZ\",\"author\":\"John Doe\",\"content\":\"Comment %d.\"}",
+                node + 1,
+                node + 1);
     }
 
     private String curlSend(int node) {
-        return "curl -X POST -d '" + comment(node) + "' " + url(node, "/send");
+        return "curl -X POST -d " + Platform.quote(comment(node)) + " " + url(node, "/send");
     }
 
     private String curl(int node, String path) {
@@ -216,20 +218,7 @@ final class Demo implements AutoCloseable {
         closed = true;
         servers.forEach(RunningNode::close);
         try {
-            Files.walkFileTree(directory, new SimpleFileVisitor<>() {
-                @Override
-                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                    Files.delete(file);
-                    return FileVisitResult.CONTINUE;
-                }
-
-                @Override
-                public FileVisitResult postVisitDirectory(Path visited, @Nullable IOException failure)
-                        throws IOException {
-                    Files.delete(visited);
-                    return FileVisitResult.CONTINUE;
-                }
-            });
+            PortableFiles.deleteTree(directory);
         } catch (IOException e) {
             throw new UncheckedIOException(
                     "the demo's data in " + directory + " could not be removed: delete it manually", e);

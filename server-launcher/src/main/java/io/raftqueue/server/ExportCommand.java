@@ -61,9 +61,26 @@ final class ExportCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
+    /** Remembers a failed write, whose message depends on the system and its language. */
+    private static final class Stdout extends FileOutputStream {
+        boolean failed;
+
+        Stdout() {
+            super(FileDescriptor.out);
+        }
+
+        @Override
+        public void write(byte[] bytes, int offset, int length) throws IOException {
+            failed = true;
+            super.write(bytes, offset, length);
+            failed = false;
+        }
+    }
+
     @Override
     public @Nullable Integer call() {
-        var out = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER_BYTES);
+        var stdout = new Stdout();
+        var out = new BufferedOutputStream(stdout, BUFFER_BYTES);
         var lines = new MessageLines(out);
         List<String> missing;
         Set<String> existing = new TreeSet<>();
@@ -87,7 +104,7 @@ final class ExportCommand implements Callable<Integer> {
             });
             out.flush();
         } catch (UncheckedIOException | IOException e) {
-            if (CommandFailure.oneLine(e).contains("Broken pipe")) {
+            if (stdout.failed && Output.isPiped()) {
                 throw CommandFailure.quiet(); // the reader closed the pipe
             }
             throw CommandFailure.runtime("stdout cannot be written (" + CommandFailure.oneLine(e)

@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Output;
 import java.io.PrintWriter;
+import java.nio.file.InvalidPathException;
 import java.security.Security;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -122,6 +123,11 @@ public final class Main {
     }
 
     private static int onFailure(Exception failure, CommandLine command) throws Exception {
+        if (failure instanceof InvalidPathException path) { // Windows forbids several characters, such as ? and "
+            command.getErr()
+                    .println(path.getInput() + " is not a valid path (" + path.getReason() + "): use another one");
+            return CommandFailure.RUNTIME;
+        }
         if (!(failure instanceof CommandFailure expected)) {
             throw failure;
         }

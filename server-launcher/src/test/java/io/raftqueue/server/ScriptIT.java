@@ -146,7 +146,8 @@ class ScriptIT {
         assertThat(run(Path.of("tar"), "-xzf", archive, "-C", parent.toString()))
                 .isEqualTo(new CommandResult(0, ""));
         Path home = parent.resolve(name);
-        assertThat(home.toFile().list()).containsExactlyInAnyOrder("queue", "queue.jar", "dist", "LICENSE");
+        assertThat(home.toFile().list())
+                .containsExactlyInAnyOrder("queue", "queue.cmd", "queue.jar", "dist", "LICENSE");
         assertThat(home.resolve("dist").toFile().list())
                 .containsExactlyInAnyOrder(Path.of("dist").toFile().list());
         assertThat(Files.readString(Path.of("docs/install.md"))).contains("tar -xzf " + name + ".tar.gz");

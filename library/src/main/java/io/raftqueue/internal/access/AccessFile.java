@@ -1,5 +1,6 @@
 package io.raftqueue.internal.access;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TextInput;
 import java.io.IOException;
@@ -13,8 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -86,8 +85,8 @@ public final class AccessFile {
         try (FileChannel channel = FileChannel.open(
                         file,
                         Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE),
-                        ownerOnly(file));
-                var lock = channel.lock()) {
+                        PortableFiles.permissions(file, "rw-------"));
+                var lock = PortableFiles.lock(channel)) {
             // Closing another channel on this file would release the lock.
             byte[] before = bytes(file, Channels.newInputStream(channel));
             Charset charset = TextInput.charsetOf(before, StandardCharsets.UTF_8);
@@ -102,15 +101,6 @@ public final class AccessFile {
             append(channel, before.length, addition);
         }
         return token;
-    }
-
-    /** Returns the permissions for a new file. On Windows it inherits those of the directory. */
-    private static FileAttribute<?>[] ownerOnly(Path file) {
-        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-                }
-                : new FileAttribute<?>[0];
     }
 
     /** Appends all bytes, or none. */

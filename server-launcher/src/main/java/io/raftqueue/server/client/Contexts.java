@@ -6,6 +6,7 @@ import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.TextFile;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.secrets.PrivateFile;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -27,7 +28,8 @@ final class Contexts {
     Contexts(Map<String, String> environment) {
         String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
         String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
-        this.directory = (config.startsWith("/") ? Path.of(config) : Path.of(home, ".config")).resolve("raftqueue");
+        this.directory =
+                (new File(config).isAbsolute() ? Path.of(config) : Path.of(home, ".config")).resolve("raftqueue");
     }
 
     private Path file(String name) {

@@ -1,9 +1,9 @@
 package io.raftqueue.server.secrets;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
 
@@ -38,7 +38,7 @@ public final class PrivateFile {
                 }
                 mode.setPermissions(PosixFilePermissions.fromString(permissions));
             }
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            PortableFiles.rename(temporary, file);
         } finally {
             Files.deleteIfExists(temporary);
         }

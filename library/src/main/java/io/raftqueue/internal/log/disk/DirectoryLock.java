@@ -1,6 +1,8 @@
 package io.raftqueue.internal.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.platform.PortableFiles;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -19,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Locks a directory for one node. The lock on the file {@value #FILE} belongs to the process and is lost when the
  * process closes any channel of that file, so a second node in this process must not even open it. Such a node is
- * stopped by a lock on the directory itself, which the JDK tracks process-wide, across class loaders.
+ * stopped by a lock on the directory itself, which the JDK tracks process-wide, across class loaders. On
+ * Windows a directory cannot be locked, and need not be: there a lock belongs to its channel.
  */
 final class DirectoryLock {
     static final String FILE = "LOCK";
@@ -27,19 +30,17 @@ final class DirectoryLock {
     private static final Map<Path, String> OWNERS = new ConcurrentHashMap<>();
 
     private final Path directory;
-    private final boolean posix;
 
     @GuardedBy("this")
     private @Nullable Path owned;
 
     @GuardedBy("this")
-    private @Nullable FileChannel inThisProcess;
+    private @Nullable Closeable inThisProcess;
 
     private volatile @Nullable FileChannel file;
 
-    DirectoryLock(Path directory, boolean posix) {
+    DirectoryLock(Path directory) {
         this.directory = directory;
-        this.posix = posix;
     }
 
     boolean isHeld() {
@@ -59,7 +60,7 @@ final class DirectoryLock {
         owned = real;
         boolean acquired = false;
         try {
-            FileChannel process = lockInThisProcess();
+            Closeable process = lockInThisProcess();
             if (process == null) {
                 return otherApplication();
             }
@@ -67,6 +68,8 @@ final class DirectoryLock {
             String otherOwner = lockFile(owner);
             acquired = otherOwner == null;
             return otherOwner;
+        } catch (OverlappingFileLockException e) {
+            return otherApplication();
         } finally {
             if (!acquired) {
                 release();
@@ -81,13 +84,15 @@ final class DirectoryLock {
         if (localOwner != null || !Files.isRegularFile(lockFile, LinkOption.NOFOLLOW_LINKS)) {
             return localOwner;
         }
-        try (FileChannel process = lockInThisProcess()) {
+        try (Closeable process = lockInThisProcess()) {
             if (process == null) {
                 return otherApplication();
             }
             try (FileChannel channel = NioFile.channel(lockFile, StandardOpenOption.READ);
-                    FileLock lock = channel.tryLock(0, Long.MAX_VALUE, true)) {
+                    FileLock lock = PortableFiles.tryLock(channel, true)) {
                 return lock == null ? ownerIn(lockFile) : null;
+            } catch (OverlappingFileLockException e) {
+                return otherApplication();
             }
         }
     }
@@ -97,7 +102,10 @@ final class DirectoryLock {
     }
 
     /** Returns null if another node in this process holds the directory. Does not affect other processes. */
-    private @Nullable FileChannel lockInThisProcess() throws IOException {
+    private @Nullable Closeable lockInThisProcess() throws IOException {
+        if (PortableFiles.hasWindowsRules(directory)) {
+            return () -> {};
+        }
         FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ);
         boolean free = true;
         try {
@@ -122,7 +130,7 @@ final class DirectoryLock {
         FileChannel channel = NioFile.channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
         FileLock lock = null;
         try {
-            lock = channel.tryLock();
+            lock = PortableFiles.tryLock(channel, false);
         } finally {
             if (lock == null) {
                 channel.close();
@@ -138,18 +146,18 @@ final class DirectoryLock {
 
     private void createLockFile(Path path) throws IOException {
         try {
-            NioFile.create(path, posix);
+            NioFile.create(path);
         } catch (FileAlreadyExistsException e) {
             return; // another process is starting concurrently; one of the two gets the lock
         }
     }
 
-    private static void writeOwner(FileChannel channel, String owner) throws IOException {
+    private void writeOwner(FileChannel channel, String owner) throws IOException {
         try {
             channel.truncate(0);
             channel.write(ByteBuffer.wrap((owner + "\n").getBytes(StandardCharsets.UTF_8)), 0);
         } catch (IOException e) {
-            if (!(DiskErrors.translateWriteError(e)
+            if (!(DiskErrors.translateWriteError(directory.resolve(FILE), e)
                     instanceof DiskFullException)) { // on a full disk the lock file stays empty
                 throw e;
             }
@@ -167,7 +175,7 @@ final class DirectoryLock {
         if (held != null) {
             NioFile.closeQuietly(held);
         }
-        FileChannel process = inThisProcess;
+        Closeable process = inThisProcess;
         inThisProcess = null;
         if (process != null) {
             NioFile.closeQuietly(process);

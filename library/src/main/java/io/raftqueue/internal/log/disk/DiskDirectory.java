@@ -21,7 +21,7 @@ public interface DiskDirectory extends AutoCloseable {
     /** Renames a file, atomically. Replaces a file of the new name. */
     void rename(String from, String to) throws IOException;
 
-    /** Deletes a file, if it exists. */
+    /** Deletes a file, if it exists. If some program has it open, its space may be freed only later. */
     void delete(String name) throws IOException;
 
     /**

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log.disk;
 
+import io.raftqueue.internal.platform.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -75,6 +76,9 @@ final class FileDescriptors {
     }
 
     private static long readLimit() {
+        if (Platform.CURRENT != Platform.LINUX) {
+            return Long.MAX_VALUE; // rely on the error message
+        }
         try {
             for (String line : Files.readAllLines(LIMITS)) {
                 if (line.startsWith("Max open files")) {
@@ -84,7 +88,7 @@ final class FileDescriptors {
                 }
             }
         } catch (IOException | NumberFormatException e) {
-            return Long.MAX_VALUE; // not Linux: rely on the error message
+            return Long.MAX_VALUE; // /proc is not mounted
         }
         return Long.MAX_VALUE;
     }

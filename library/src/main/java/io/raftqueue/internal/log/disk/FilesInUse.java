@@ -1,7 +1,9 @@
 package io.raftqueue.internal.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.platform.PortableFiles;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -29,6 +31,9 @@ final class FilesInUse {
         /** The inode, or null if the file system has no such key. */
         final @Nullable Object key;
 
+        /** Since when access has been denied, by {@link System#nanoTime}; null if it is not. */
+        volatile @Nullable Long deniedSince;
+
         Entry(@Nullable Object key) {
             this.key = key;
         }
@@ -54,6 +59,11 @@ final class FilesInUse {
             }
         } catch (NoSuchFileException deletedMeanwhile) {
             // An old file may be deleted while a reader opens it.
+        } catch (IOException e) {
+            if (!PortableFiles.mayBeHeld(directory, e)) {
+                throw e;
+            }
+            files.put(name, new Entry(null));
         }
     }
 
@@ -87,10 +97,25 @@ final class FilesInUse {
 
     private boolean exists(String name, Entry entry) throws IOException {
         try {
-            return Objects.equals(keyOf(name), entry.key);
+            Object key = keyOf(name);
+            entry.deniedSince = null;
+            return entry.key == null || entry.key.equals(key);
         } catch (NoSuchFileException e) {
             return false;
+        } catch (IOException e) {
+            if (!PortableFiles.mayBeHeld(directory, e)) {
+                throw e;
+            }
+            return !(e instanceof AccessDeniedException && staysDenied(entry));
         }
+    }
+
+    /** Windows denies access to a deleted file that is still open, but briefly also for other reasons. */
+    private static boolean staysDenied(Entry entry) {
+        long now = System.nanoTime();
+        long since = Objects.requireNonNullElse(entry.deniedSince, now);
+        entry.deniedSince = since;
+        return now - since > PortableFiles.PATIENCE.toNanos();
     }
 
     private @Nullable Object keyOf(String name) throws IOException {

@@ -1,15 +1,12 @@
 package io.raftqueue.internal.log.disk;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -21,16 +18,16 @@ public final class NioDirectory implements DiskDirectory {
     /** Cached, because finding it reads the table of mounts. */
     private final FileStore store;
 
-    private final boolean posix;
     private final DirectoryLock lock;
     private final FilesInUse inUse;
+    private final DeferredDeletes deletes;
 
     private NioDirectory(Path path) throws IOException {
         this.path = path;
         this.store = Files.getFileStore(path);
-        this.posix = store.supportsFileAttributeView("posix");
-        this.lock = new DirectoryLock(path, posix);
+        this.lock = new DirectoryLock(path);
         this.inUse = new FilesInUse(path);
+        this.deletes = new DeferredDeletes(path, inUse);
     }
 
     /** Opens the directory. Creates it and its parents if they are missing. */
@@ -38,22 +35,7 @@ public final class NioDirectory implements DiskDirectory {
         DiskErrors.load();
         Path absolute = path.toAbsolutePath().normalize();
         if (!Files.isDirectory(absolute)) {
-            Path existing = absolute;
-            while (existing != null && !Files.exists(existing, LinkOption.NOFOLLOW_LINKS)) {
-                existing = existing.getParent();
-            }
-            boolean posix = existing != null && Files.getFileStore(existing).supportsFileAttributeView("posix");
-            if (posix) {
-                Files.createDirectories(
-                        absolute, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            } else {
-                Files.createDirectories(absolute);
-            }
-            // Fsyncs each parent that gained an entry, top down, so that the directories survive a power loss.
-            for (Path parent = existing; parent != null && !parent.equals(absolute); ) {
-                syncPath(parent);
-                parent = parent.resolve(absolute.subpath(parent.getNameCount(), parent.getNameCount() + 1));
-            }
+            PortableFiles.createDirectories(absolute);
         }
         return new NioDirectory(absolute);
     }
@@ -67,16 +49,17 @@ public final class NioDirectory implements DiskDirectory {
     public DiskFile create(String name) throws IOException {
         Path file = path.resolve(name);
         try {
-            NioFile.create(file, posix);
+            deletes.freeName(name);
+            NioFile.create(file);
         } catch (IOException e) {
-            throw DiskErrors.translateOpenError(e);
+            throw DiskErrors.translateOpenError(file, e);
         }
         try {
             inUse.add(name);
             return NioFile.openNew(file);
         } catch (IOException e) {
             delete(name);
-            throw DiskErrors.translateOpenError(e);
+            throw DiskErrors.translateOpenError(file, e);
         }
     }
 
@@ -88,18 +71,20 @@ public final class NioDirectory implements DiskDirectory {
 
     @Override
     public void rename(String from, String to) throws IOException {
+        Path target = path.resolve(to);
+        try {
+            deletes.freeName(to);
+        } catch (IOException e) {
+            throw DiskErrors.translateOpenError(target, e);
+        }
         inUse.beginChange(from);
         inUse.beginChange(to);
         try {
-            Files.move(
-                    path.resolve(from),
-                    path.resolve(to),
-                    StandardCopyOption.ATOMIC_MOVE,
-                    StandardCopyOption.REPLACE_EXISTING);
+            PortableFiles.rename(path.resolve(from), target);
         } catch (AtomicMoveNotSupportedException e) {
             throw new IOException("the file system of " + path + " cannot rename atomically; use a local one", e);
         } catch (IOException e) {
-            throw DiskErrors.translateOpenError(e);
+            throw DiskErrors.translateOpenError(target, e);
         } finally {
             inUse.endChange(from);
             inUse.endChange(to);
@@ -109,22 +94,18 @@ public final class NioDirectory implements DiskDirectory {
 
     @Override
     public void delete(String name) throws IOException {
-        inUse.beginChange(name);
-        try {
-            Files.deleteIfExists(path.resolve(name));
-        } finally {
-            inUse.endChange(name);
-        }
+        deletes.delete(name);
     }
 
     @Override
     public void checkFilesInUse(Predicate<String> selected) throws IOException {
+        deletes.retry();
         inUse.check(selected);
     }
 
     @Override
     public List<String> list() throws IOException {
-        return await(this::names);
+        return DeferredDeletes.visible(await(this::names));
     }
 
     private List<String> names() throws IOException {
@@ -138,14 +119,17 @@ public final class NioDirectory implements DiskDirectory {
 
     @Override
     public void sync() throws IOException {
-        try (FileChannel channel = await(() -> FileChannel.open(path, StandardOpenOption.READ))) {
+        try (FileChannel channel = await(this::openForSync)) {
             channel.force(true);
         }
+        deletes.retry();
     }
 
-    private static void syncPath(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+    private FileChannel openForSync() throws IOException {
+        try {
+            return PortableFiles.openForSync(path);
+        } catch (IOException e) {
+            throw DiskErrors.translateWriteError(path.resolve(DirectoryLock.FILE), e); // on Windows it creates a file
         }
     }
 
@@ -157,9 +141,13 @@ public final class NioDirectory implements DiskDirectory {
     @Override
     public @Nullable String lock(String owner) throws IOException {
         try {
-            return lock.tryAcquire(owner);
+            String holder = lock.tryAcquire(owner);
+            if (holder == null) {
+                deletes.adopt(names());
+            }
+            return holder;
         } catch (IOException e) {
-            throw DiskErrors.translateOpenError(e);
+            throw DiskErrors.translateOpenError(path.resolve(DirectoryLock.FILE), e);
         }
     }
 
@@ -180,6 +168,7 @@ public final class NioDirectory implements DiskDirectory {
 
     @Override
     public void close() {
+        deletes.close();
         lock.release();
     }
 }

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.log.disk;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -12,7 +13,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -47,12 +47,8 @@ final class NioFile implements DiskFile {
     }
 
     /** Creates an empty file, if possible with mode 0600. */
-    static void create(Path path, boolean posix) throws IOException {
-        if (posix) {
-            Files.createFile(path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        } else {
-            Files.createFile(path);
-        }
+    static void create(Path path) throws IOException {
+        Files.createFile(path, PortableFiles.permissions(path, "rw-------"));
     }
 
     /** Opens a new file for reading and writing. Throws at once if the process has too many open files. */
@@ -71,7 +67,7 @@ final class NioFile implements DiskFile {
         Set<OpenOption> options = new HashSet<>(List.of(openOptions));
         options.add(LinkOption.NOFOLLOW_LINKS);
         try {
-            return FileChannel.open(path, options);
+            return PortableFiles.open(path, options);
         } catch (IOException e) {
             if (Files.isSymbolicLink(path)) {
                 throw new IOException(path + " is a link to another file, and is not followed: remove the link", e);
@@ -96,7 +92,7 @@ final class NioFile implements DiskFile {
         try {
             return writing().write(limitChunk(source), position);
         } catch (IOException e) {
-            throw DiskErrors.translateWriteError(e);
+            throw DiskErrors.translateWriteError(path, e);
         } finally {
             source.limit(limit);
         }
@@ -146,7 +142,7 @@ final class NioFile implements DiskFile {
         try {
             writing().force(false);
         } catch (IOException e) {
-            throw DiskErrors.translateWriteError(e);
+            throw DiskErrors.translateWriteError(path, e);
         }
     }
 

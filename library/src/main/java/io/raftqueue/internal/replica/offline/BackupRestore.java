@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.LogException;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,7 +25,7 @@ public final class BackupRestore {
     public static final String UNFINISHED = "restoring";
 
     /** The files that an empty directory may contain. The first belongs to the file system. */
-    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK");
+    private static final Set<String> IGNORED_FILES = Set.of("lost+found", "LOCK", ".DS_Store", "desktop.ini");
 
     private BackupRestore() {}
 
@@ -36,9 +37,10 @@ public final class BackupRestore {
      * @throws IllegalStateException with the cause and the remedy, if the directory cannot be used
      */
     public static BackupReader.Content restore(InputStream backup, Path directory) throws IOException {
-        NioDirectory.open(directory).close(); // creates it
-        if (Files.exists(directory.resolve(UNFINISHED))) {
-            empty(directory);
+        try (NioDirectory disk = NioDirectory.open(directory)) { // creates it
+            if (disk.list().contains(UNFINISHED)) {
+                empty(directory);
+            }
         }
         try (Stream<Path> files = Files.list(directory)) {
             if (files.anyMatch(file -> !IGNORED_FILES.contains(String.valueOf(file.getFileName())))) {
@@ -84,7 +86,7 @@ public final class BackupRestore {
                 throw new IllegalStateException(directory + " is in use by " + holder + ": wait for it");
             }
             DataFiles.deleteAllBut(Set.of("lost+found", UNFINISHED), directory);
-            disk.delete(UNFINISHED);
+            PortableFiles.delete(directory.resolve(UNFINISHED));
         }
     }
 }

@@ -1,11 +1,10 @@
 package io.raftqueue.internal.replica.offline;
 
+import io.raftqueue.internal.platform.PortableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -20,7 +19,7 @@ public final class DataFiles {
                 String name = String.valueOf(file.getFileName());
                 // The node holds this lock file until it is closed.
                 if (!names.contains(name) && !name.equals("LOCK")) {
-                    Files.delete(file);
+                    PortableFiles.delete(file);
                 }
             }
         } catch (IOException e) {
@@ -30,11 +29,8 @@ public final class DataFiles {
 
     /** Deletes a directory and everything in it. */
     public static void delete(Path directory) {
-        try (Stream<Path> all = Files.walk(directory)) {
-            List<Path> deepestFirst = all.sorted(Comparator.reverseOrder()).toList();
-            for (Path path : deepestFirst) {
-                Files.delete(path);
-            }
+        try {
+            PortableFiles.deleteTree(directory);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot delete " + directory + ": " + e.getMessage(), e);
         }

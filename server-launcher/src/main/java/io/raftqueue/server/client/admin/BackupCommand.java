@@ -3,6 +3,7 @@ package io.raftqueue.server.client.admin;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.log.CorruptBackupException;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.terminal.CommandFailure;
@@ -174,7 +175,7 @@ public final class BackupCommand implements Callable<Integer> {
                     .sorted(Comparator.reverseOrder())
                     .toList();
             for (Path old : newestFirst.subList(Math.min(keep, newestFirst.size()), newestFirst.size())) {
-                Files.delete(old);
+                PortableFiles.delete(old);
             }
         } catch (IOException e) {
             throw CommandFailure.runtime("the backup is complete, but older backups in " + directory

@@ -2,6 +2,7 @@ package io.raftqueue.server.client.admin;
 
 import io.raftqueue.internal.log.BackupReader;
 import io.raftqueue.internal.log.CorruptBackupException;
+import io.raftqueue.internal.platform.PortableFiles;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
 import java.io.BufferedInputStream;
@@ -13,14 +14,10 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -55,11 +52,13 @@ final class BackupFile implements AutoCloseable {
             if (Files.isDirectory(file)) {
                 throw new FileAlreadyExistsException(file + " is a directory");
             }
-            FileChannel channel =
-                    FileChannel.open(part, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE), ownerOnly());
+            FileChannel channel = FileChannel.open(
+                    part,
+                    Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+                    PortableFiles.permissions(part, "rw-------"));
             boolean locked = false;
             try {
-                locked = channel.tryLock() != null;
+                locked = PortableFiles.tryLock(channel, false) != null;
             } catch (OverlappingFileLockException e) {
                 // locked by this process
             } finally {
@@ -94,7 +93,7 @@ final class BackupFile implements AutoCloseable {
         }
         for (Path part : parts) {
             try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE);
-                    FileLock lock = channel.tryLock()) {
+                    FileLock lock = PortableFiles.tryLock(channel, false)) {
                 if (lock != null) { // otherwise its command is still writing it
                     Files.delete(part);
                 }
@@ -102,14 +101,6 @@ final class BackupFile implements AutoCloseable {
                 // Leave the file, which may belong to another user. The new backup matters more.
             }
         }
-    }
-
-    private static FileAttribute<?>[] ownerOnly() {
-        return FileSystems.getDefault().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {
-                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))
-                }
-                : new FileAttribute<?>[0];
     }
 
     private static CommandFailure writeFailure(Path part, IOException e) {
@@ -182,10 +173,8 @@ final class BackupFile implements AutoCloseable {
             try (InputStream written = new BufferedInputStream(Files.newInputStream(part), BUFFER_BYTES)) {
                 content = BackupReader.check(written);
             }
-            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
-                directory.force(true);
-            }
+            PortableFiles.rename(part, file);
+            PortableFiles.syncDirectory(file.toAbsolutePath().resolveSibling("."));
             return content;
         } catch (CorruptBackupException e) {
             throw e;

@@ -110,7 +110,7 @@ public final class ReceiveCommand extends SingleQueueCommand.WithLimit {
         }
         List<String> lines = Output.table(rows);
         if (first) {
-            lines.set(1, lines.get(0) + System.lineSeparator() + lines.get(1));
+            lines.set(1, lines.get(0) + "\n" + lines.get(1));
         }
         return lines.subList(1, lines.size());
     }

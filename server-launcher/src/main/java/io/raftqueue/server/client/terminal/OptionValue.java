@@ -3,6 +3,7 @@ package io.raftqueue.server.client.terminal;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.HostPort.Use;
 import io.raftqueue.internal.text.TimeText;
+import java.io.File;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,6 +84,8 @@ public record OptionValue<T>(String source, T value) {
 
     /** Expands a leading tilde, which the shell does not do in {@code -dir=~/queue}. */
     public static String expandHome(String path) {
-        return path.startsWith("~/") ? System.getProperty("user.home") + path.substring(1) : path;
+        return path.startsWith("~/") || path.startsWith("~" + File.separator)
+                ? System.getProperty("user.home") + path.substring(1)
+                : path;
     }
 }

@@ -7,9 +7,8 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +19,6 @@ import picocli.CommandLine;
  * does, the command ends silently.
  */
 public final class Output {
-    private static final int FILE_TYPE_MASK = 0xF000;
-    private static final int PIPE = 0x1000;
-    private static final int SOCKET = 0xC000;
-
     private final PrintWriter out;
     private final PrintWriter err;
     private final boolean json;
@@ -44,11 +39,23 @@ public final class Output {
     }
 
     /**
-     * Returns stdout in UTF-8 regardless of the locale: a message may contain any character, and cron sets no locale.
+     * Returns stdout. Files and pipes get UTF-8 and line feeds on every system and in every locale: a message may contain
+     * any character, and cron sets no locale.
      */
     public static PrintWriter stdout() {
         var bytes = new FileOutputStream(FileDescriptor.out);
-        return new PrintWriter(new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8)), true);
+        return withLineFeeds(new BufferedWriter(new OutputStreamWriter(bytes, StandardStreams.stdoutCharset())));
+    }
+
+    /** Returns a writer whose lines end with a line feed, also on Windows, and are flushed. */
+    public static PrintWriter withLineFeeds(Writer target) {
+        return new PrintWriter(target, true) {
+            @Override
+            public void println() {
+                write('\n');
+                flush();
+            }
+        };
     }
 
     /**
@@ -57,28 +64,7 @@ public final class Output {
      * @param descriptor 0 for stdin, 1 for stdout, 2 for stderr
      */
     public static boolean isTerminal(int descriptor) {
-        try {
-            String file = Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
-                    .toString();
-            return file.startsWith("/dev/pts/") || file.startsWith("/dev/tty") || file.equals("/dev/console");
-        } catch (IOException | UnsupportedOperationException e) {
-            return testsAsTerminal(descriptor); // not Linux
-        }
-    }
-
-    private static boolean testsAsTerminal(int descriptor) {
-        try {
-            return new ProcessBuilder("test", "-t", Integer.toString(descriptor))
-                            .inheritIO()
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException e) {
-            return false;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        return StandardStreams.isTerminal(descriptor);
     }
 
     /** Whether the output format is JSON lines rather than tables. */
@@ -107,7 +93,7 @@ public final class Output {
     /** Prints lines in either format, with a single flush. */
     public void lines(List<String> lines) {
         if (!lines.isEmpty()) {
-            line(String.join(System.lineSeparator(), lines));
+            line(String.join("\n", lines));
         }
     }
 
@@ -172,12 +158,7 @@ public final class Output {
 
     /** Whether stdout is a pipe or socket, whose reader may exit at any time. */
     public static boolean isPiped() {
-        try {
-            int type = (Integer) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & FILE_TYPE_MASK;
-            return type == PIPE || type == SOCKET;
-        } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-            return false;
-        }
+        return StandardStreams.isStdoutPiped();
     }
 
     /** Formats an approximate duration with a single unit. */

@@ -10,7 +10,8 @@ public final class Progress {
     private final boolean enabled = Output.isTerminal(2);
     private final long startNanos = System.nanoTime();
     private long lastPrintNanos = startNanos;
-    private boolean printed;
+    /** The length of the line on the screen. It is overwritten with spaces, because not every console knows escapes. */
+    private int printed;
 
     /** Starts the timer. */
     public Progress(String unit) {
@@ -22,17 +23,18 @@ public final class Progress {
         long now = System.nanoTime();
         if (enabled && now - lastPrintNanos > INTERVAL_NANOS) {
             lastPrintNanos = now;
-            printed = true;
             double seconds = (now - startNanos) / 1e9;
-            System.err.print(String.format(Locale.ROOT, "\r%,d %s, %,.0f/s\u001b[K", count, unit, count / seconds));
+            String line = String.format(Locale.ROOT, "%,d %s, %,.0f/s", count, unit, count / seconds);
+            printed = Math.max(printed, line.length());
+            System.err.print("\r" + line + " ".repeat(printed - line.length()));
             System.err.flush();
         }
     }
 
     /** Clears the progress line. */
     public void clear() {
-        if (printed) {
-            System.err.print("\r\u001b[K");
+        if (printed > 0) {
+            System.err.print("\r" + " ".repeat(printed) + "\r");
             System.err.flush();
         }
     }

@@ -1,10 +1,12 @@
 package io.raftqueue.server.client.work;
 
+import io.raftqueue.internal.platform.Platform;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This program cannot clean up after kill -9, so a small watcher shell tracks the children and terminates them when
  * its stdin pipe closes. Linux can also signal a child whose parent died, but not that child's descendants.
+ *
+ * <p>Windows has no sessions, and its watcher is {@link ProcessWatcher}.
  */
 final class ChildProcesses implements AutoCloseable {
     private static final String WATCHER = """
@@ -41,20 +45,28 @@ final class ChildProcesses implements AutoCloseable {
     private static final String OWN_SESSION =
             "use POSIX; POSIX::setsid(); exec { $ARGV[0] } @ARGV or exit 127"; // macOS has no setsid
 
+    private static final boolean WINDOWS = Platform.CURRENT == Platform.WINDOWS;
+
     private final List<String> ownSession;
     private final @Nullable Process watcher;
 
     ChildProcesses() {
-        this.ownSession = find("setsid") != null
+        this.ownSession = WINDOWS ? List.of() : sessionStarter();
+        this.watcher = watcher();
+    }
+
+    private static List<String> sessionStarter() {
+        return find("setsid") != null
                 ? List.of("setsid")
                 : find("perl") != null ? List.of("perl", "-e", OWN_SESSION) : List.of();
-        this.watcher = watcher();
     }
 
     private @Nullable Process watcher() {
         try {
-            return new ProcessBuilder(inOwnSession(List.of("/bin/sh", "-c", WATCHER)))
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            ProcessBuilder command = WINDOWS
+                    ? ProcessWatcher.command()
+                    : new ProcessBuilder(inOwnSession(List.of("/bin/sh", "-c", WATCHER)));
+            return command.redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
         } catch (IOException e) {
@@ -64,22 +76,49 @@ final class ChildProcesses implements AutoCloseable {
 
     /** Returns the executable that a shell would run, or null if there is none. */
     static @Nullable Path find(String name) {
-        if (name.indexOf('/') >= 0) {
-            return isExecutable(Path.of(name)) ? Path.of(name) : null;
+        var directories = new ArrayList<String>();
+        boolean isPath = name.contains("/") || name.contains(File.separator);
+        if (isPath || WINDOWS) {
+            directories.add(""); // the working directory
         }
-        for (String directory : String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1)) {
-            if (isExecutable(Path.of(directory, name))) {
-                return Path.of(directory, name);
+        if (!isPath) {
+            directories.addAll(List.of(String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1)));
+        }
+        for (String directory : directories) {
+            for (String fileName : WINDOWS ? WindowsCommands.fileNames(name) : List.of(name)) {
+                Path file = executable(WINDOWS ? directory.replace("\"", "") : directory, fileName);
+                if (file != null) {
+                    return file;
+                }
             }
         }
         return null;
     }
 
-    private static boolean isExecutable(Path file) {
-        return Files.isRegularFile(file) && Files.isExecutable(file);
+    private static @Nullable Path executable(String directory, String name) {
+        try {
+            Path file = Path.of(directory).resolve(name).toAbsolutePath();
+            return Files.isRegularFile(file) && Files.isExecutable(file) ? file : null;
+        } catch (InvalidPathException e) {
+            return null; // a shell skips such an entry of PATH too
+        }
     }
 
+    /** Describes how a process ended. */
+    static String describeExit(int code) {
+        return code > 128 && !WINDOWS ? "killed by signal " + (code - 128) : "exit code " + code;
+    }
+
+    /** Whether shells and similar launchers use this exit code for "not executable" or "not found". */
+    static boolean isExecFailure(int code) {
+        return code == 126 || code == 127 || (WINDOWS && code == 9009);
+    }
+
+    /** Returns the command as it must be started. */
     List<String> inOwnSession(List<String> command) {
+        if (WINDOWS) {
+            return WindowsCommands.prepare(find(command.get(0)), command);
+        }
         var wrapped = new ArrayList<>(ownSession);
         wrapped.addAll(command);
         return wrapped;

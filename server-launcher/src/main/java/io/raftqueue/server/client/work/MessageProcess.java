@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +30,6 @@ final class MessageProcess {
     private static final String OMISSION = "\n    ...\n";
 
     private static final int REJECTED = 100;
-
-    /** The exit codes that shells and similar launchers use for "not executable" and "not found". */
-    private static final Set<Integer> EXEC_FAILURE_CODES = Set.of(126, 127);
 
     private static final long DRAIN_MILLIS = 500;
 
@@ -149,11 +145,9 @@ final class MessageProcess {
         if (code == REJECTED) {
             return Settlement.reject(stderrTail.isEmpty() ? null : stderrTail);
         }
-        String cause = terminationReason.isEmpty()
-                ? code > 128 ? "killed by signal " + (code - 128) : "exit code " + code
-                : terminationReason;
+        String cause = terminationReason.isEmpty() ? ChildProcesses.describeExit(code) : terminationReason;
         String error = stderrTail.isEmpty() ? cause : cause + ": " + stderrTail;
-        execFailure = EXEC_FAILURE_CODES.contains(code) ? error : "";
+        execFailure = ChildProcesses.isExecFailure(code) ? error : "";
         return redeliverNow ? Settlement.nack(Duration.ZERO, error) : Settlement.nack(error);
     }
 
