@@ -21,6 +21,7 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Scheduling;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.Setting;
+import io.raftqueue.internal.queue.ShortenDelays;
 import io.raftqueue.internal.queue.StoredMessage;
 import io.raftqueue.internal.queue.StoredState;
 import io.raftqueue.internal.text.ReservedHeaders;
@@ -190,7 +191,10 @@ class RestartAfterEveryCommandTest {
                                     (long) random.nextInt(4),
                                     Setting.TIME_TO_LIVE,
                                     random.nextInt(2) * 2_000L));
-                case 3 -> new DeliveryCommand.PassTime(queue);
+                case 3 ->
+                    random.nextBoolean()
+                            ? new DeliveryCommand.PassTime(queue)
+                            : new ShortenDelays(queue, 1_000, anyId(queue), Long.MAX_VALUE);
                 case 4 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(4));
                 case 5, 6 -> new DeliveryCommand.Delete(queue, anyId(queue));
                 case 7 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 2_000);

@@ -35,7 +35,7 @@ class ClientBehindBalancerTest {
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     /** The end of the headers, the version, no cluster id, and the type of a request that waits for messages. */
-    private static final String AWAIT = "\r\n\r\n\2\0\6";
+    static final String AWAIT = "\r\n\r\n\2\0\6";
 
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =

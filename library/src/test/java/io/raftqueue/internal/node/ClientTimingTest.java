@@ -9,16 +9,19 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.ClosedException;
 import io.raftqueue.NoLeaderException;
+import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.time.ManualClock;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.StubServer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -54,9 +57,13 @@ class ClientTimingTest {
     }
 
     private CompletableFuture<?> send(Duration timeout, String... servers) {
+        return connect(timeout, servers).sendAsync("order");
+    }
+
+    private RaftQueue<String> connect(Duration timeout, String... servers) {
         client = new ConnectedClient(
                 ServerAddresses.parse(List.of(servers)).all(), null, () -> null, timeout, 1_000, 4_000, clock);
-        return client.queue("orders", PayloadCodec.string()).sendAsync("order");
+        return client.queue("orders", PayloadCodec.string());
     }
 
     /** The timeout restarts with each step of a request, so the clock must not advance before the last step. */
@@ -103,6 +110,33 @@ class ClientTimingTest {
 
         await().until(sent::isDone);
         assertThatThrownBy(sent::join).hasCauseInstanceOf(NoLeaderException.class);
+    }
+
+    /** A long poll looks the same as a dead server. */
+    @Test
+    void longPollIsAccompaniedByAProbeEveryTwoSeconds() {
+        var polls = new AtomicInteger();
+        var others = new AtomicInteger();
+        frozen.rule = (connection, request) -> {
+            if (new String(request, StandardCharsets.ISO_8859_1).contains(ClientBehindBalancerTest.AWAIT)) {
+                polls.incrementAndGet();
+                return StubServer.NO_RESPONSE;
+            }
+            others.incrementAndGet();
+            return StubServer.forward(http.address(), request);
+        };
+        RaftQueue<String> queue = connect(ofSeconds(10), frozen.address());
+        assertThat(queue.size()).isZero();
+        CompletableFuture<String> message = queue.pollAsync(Duration.ofHours(1));
+        await().until(() -> polls.get() == 1);
+        clock.advance(ofMillis(1_990));
+        assertThat(queue.size()).as("after all earlier requests for stats").isZero();
+        int before = others.get();
+
+        clock.advance(ofMillis(10));
+
+        await().until(() -> others.get() > before);
+        assertThat(message).isNotDone();
     }
 
     @Test

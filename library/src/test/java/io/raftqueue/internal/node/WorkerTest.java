@@ -84,6 +84,20 @@ class WorkerTest {
                 assertThatThrownBy(() -> queue.subscribe(1, delivery -> {})).isInstanceOf(ClosedException.class));
     }
 
+    /** A defect that loses one message in thousands needs this many to show. */
+    @Test
+    void everyAcknowledgedMessageWasHandled() {
+        for (int from = 0; from < 10_000; from += 100) {
+            queue.sendAll(IntStream.range(from, from + 100)
+                    .mapToObj(Integer::toString)
+                    .toList());
+        }
+        queue.subscribe(8, delivery -> handled.add(delivery.payload()));
+
+        await().until(() -> fixture.node.queueStats("orders").acked() == 10_000);
+        assertThat(handled.size()).isEqualTo(10_000);
+    }
+
     @Test
     void normalReturnAcks() {
         queue.sendAll(messages(100));
@@ -480,22 +494,6 @@ class WorkerTest {
         }
         assertThat(late).hasValue(0);
         await().until(() -> fixture.node.queueStats("orders").leased() == 0);
-    }
-
-    @Test
-    void workersDrainConcurrently() throws Exception {
-        queue.sendAll(messages(4));
-        CountDownLatch running = new CountDownLatch(4);
-        for (int i = 0; i < 4; i++) {
-            queue.subscribe(WorkerOptions.of(1).drain(Duration.ofSeconds(2)), delivery -> {
-                running.countDown();
-                new CountDownLatch(1).await();
-            });
-        }
-        running.await();
-        long started = System.nanoTime();
-        queue.close();
-        assertThat(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started)).isBetween(1_900L, 7_500L);
     }
 
     @Test

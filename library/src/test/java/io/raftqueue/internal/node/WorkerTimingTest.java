@@ -12,6 +12,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.time.ManualClock;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
@@ -127,6 +128,43 @@ class WorkerTimingTest {
         await().until(closed::isDone);
         assertThat(acked()).isEqualTo(1);
         assertThat(interrupted).isNotDone();
+    }
+
+    @Test
+    void workersDrainConcurrently() throws InterruptedException {
+        queue.sendAll(List.of("a", "b", "c"));
+        var running = new CountDownLatch(3);
+        for (int i = 0; i < 3; i++) {
+            queue.subscribe(WorkerOptions.of(1).prefetch(0).drain(ofSeconds(7)), delivery -> {
+                running.countDown();
+                finish.await();
+            });
+        }
+        running.await();
+        Future<Boolean> closed = closeOnNewThread(queue);
+
+        clock.advanceToDeadlineIn(ofSeconds(7));
+
+        await().until(closed::isDone);
+    }
+
+    @Test
+    void closingAWorkerWaitsThreeSecondsForItsCancelledLease() {
+        Worker worker = queue.subscribe(WorkerOptions.of(1).prefetch(0), started::complete);
+        worker.pause();
+        queue.send("leased");
+        replica.hold();
+        worker.resume();
+        await().until(() -> replica.heldCommands() == 1);
+        worker.pause(); // cancels the lease, which may still return the message
+        Future<Boolean> closed = closeOnNewThread(worker);
+
+        clock.awaitDeadlineIn(ofMillis(1));
+        clock.advance(ofMillis(2_990));
+        clock.awaitDeadlineIn(ofMillis(1));
+        clock.advance(ofMillis(10));
+
+        await().until(closed::isDone);
     }
 
     @Test

@@ -562,9 +562,9 @@ class StateModelTest {
                 case 27 -> new DeliveryCommand.Delete(queue, anyId(queue), random.nextBoolean());
                 case 28 -> random.nextInt(4) == 0 ? new DeliveryCommand.PurgeDead(queue) : rewrite(queue);
                 case 29 ->
-                    random.nextBoolean()
+                    jobs || index % 2 == 0
                             ? new DeliveryCommand.PassTime(queue)
-                            : new ShortenDelays(queue, random.nextInt(100), anyId(queue), index);
+                            : new ShortenDelays(queue, index % 100, index / 3, Math.max(0, index - 10));
                 case 39 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
                 case 49 -> new DeliveryCommand.RequeueEdited(queue, anyDeadId(queue), message());
                 case 30, 31, 32, 33 -> new Command.SendAll(queue, List.of(message(), message(), message()));

@@ -597,7 +597,12 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
             shutDown(graceful);
         } else {
             var inTime = new CompletableFuture<Boolean>();
-            var unused = deadlines.schedule(() -> inTime.complete(false), timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var unused = deadlines.schedule(
+                    () -> {
+                        inTime.complete(false);
+                    },
+                    timeout.toNanos(),
+                    TimeUnit.NANOSECONDS);
             if (!Uninterruptible.supply("raftqueue-close-" + id(), () -> shutDown(graceful), inTime)) {
                 LOG.warn(
                         "node {} is still blocked on its disk; its directory stays in use until the disk responds",
@@ -631,7 +636,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         stack.raft.execute(() -> stack.shutDownGracefully(deadline, left), () -> left.complete(null));
         // The Raft thread observes the deadline itself, unless it is blocked.
         var unused = deadlines.schedule(
-                () -> left.completeExceptionally(new TimeoutException()),
+                () -> {
+                    left.completeExceptionally(new TimeoutException());
+                },
                 GRACEFUL_SHUTDOWN_NANOS + TimeUnit.SECONDS.toNanos(1),
                 TimeUnit.NANOSECONDS);
         try {

@@ -3,9 +3,12 @@ package io.raftqueue.internal.replica.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.node.LeaderShutdown;
+import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.CoreProbe;
+import io.raftqueue.internal.time.ManualClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,5 +74,36 @@ class GracefulShutdownTest {
             resume.join();
         });
         paused.join();
+    }
+
+    @Test
+    void closeGivesUpOnACallAfterThreeSeconds() {
+        var clock = new ManualClock();
+        List<String> addresses = ReplicasFixture.freeAddresses(2);
+        RunningReplica withoutQuorum = ReplicasFixture.start(
+                "node01",
+                directory,
+                new Begin.Members(List.of("node01=" + addresses.get(0), "node02=" + addresses.get(1))),
+                addresses.get(0),
+                List.of(),
+                new Timing(clock, Timing.DEFAULT.electionTimeout()));
+        CompletableFuture<Result> call = withoutQuorum.submit(
+                new Command.Purge(ReplicasFixture.QUEUE),
+                clock.nanoTime() + Duration.ofHours(1).toNanos());
+        var closed = CompletableFuture.runAsync(withoutQuorum::close, task -> new Thread(task).start());
+        try {
+            clock.awaitDeadlineIn(Duration.ofSeconds(4)); // the fallback for a blocked Raft thread
+            clock.advance(Duration.ofMillis(2_990));
+            await().during(FOLLOWERS_PAUSE).until(() -> !call.isDone());
+
+            // The Raft thread polls, so the clock must keep moving. It stops short of the fallback.
+            await().until(() -> {
+                clock.advance(Duration.ofMillis(clock.elapsed().toMillis() < 3_900 ? 1 : 0));
+                return closed.isDone();
+            });
+            assertThat(call).isCompletedExceptionally();
+        } finally {
+            clock.advance(Duration.ofMinutes(1));
+        }
     }
 }

@@ -51,6 +51,11 @@ public final class ReplicasFixture extends ClusterFixture {
     /** Starts a replica outside this cluster. The caller must close it. */
     public static RunningReplica start(
             String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners) {
+        return start(id, directory, begin, raftAddress, listeners, Timing.DEFAULT);
+    }
+
+    static RunningReplica start(
+            String id, Path directory, Begin begin, String raftAddress, List<NodeListener> listeners, Timing timing) {
         return new RunningReplica(
                 new NodeOptions(
                         id,
@@ -66,7 +71,7 @@ public final class ReplicasFixture extends ClusterFixture {
                         true,
                         false,
                         listeners),
-                Timing.DEFAULT,
+                timing,
                 HeapBudget.ofThisProcess());
     }
 
