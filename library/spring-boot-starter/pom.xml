@@ -18,6 +18,7 @@
     <!-- Compiled against the oldest supported version. An application's own Spring Boot overrides these versions. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
+    <hibernate.version>6.6.53.Final</hibernate.version>
     <logback.version>1.5.34</logback.version>
     <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
     <postgresql.version>42.7.14</postgresql.version>
@@ -51,6 +52,12 @@
       <artifactId>spring-boot-starter-actuator</artifactId>
       <version>${spring-boot.version}</version>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.hibernate.orm</groupId>
+      <artifactId>hibernate-core</artifactId>
+      <version>${hibernate.version}</version>
+      <scope>provided</scope>
     </dependency>
     <!-- These two are what Spring Boot 4 has instead of the health API and the mapper of Spring Boot 3. -->
     <dependency>
@@ -203,6 +210,7 @@
       <id>boot4</id>
       <properties>
         <spring-boot.version>${spring-boot4.version}</spring-boot.version>
+        <hibernate.version>7.4.15.Final</hibernate.version>
         <logback.version>1.6.6</logback.version>
         <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
         <absent.dependencies>none:none</absent.dependencies>

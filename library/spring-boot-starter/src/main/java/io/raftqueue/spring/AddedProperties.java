@@ -3,6 +3,7 @@ package io.raftqueue.spring;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.TimeText;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -17,18 +18,21 @@ import org.springframework.boot.context.properties.bind.BindHandler;
 import org.springframework.boot.context.properties.bind.BindResult;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.util.ResourceUtils;
 import org.springframework.util.unit.DataSize;
 
 /**
  * Binds the properties that {@link RaftQueueProperties} has no component for, because it is a released record: newer
  * options, and {@code raftqueue.queues.NAME.*} from the library's table of settings. It takes part in the binding of that
  * record, so that Spring's check for unknown properties accepts exactly these names. Its values are complete once the
- * record is bound.
+ * record is bound. It also corrects the record's {@linkplain DataDirectory directory}.
  */
 final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor {
     private static final ConfigurationPropertyName PREFIX = ConfigurationPropertyName.of("raftqueue");
     private static final ConfigurationPropertyName QUEUES = PREFIX.append("queues");
+    private static final ConfigurationPropertyName DIRECTORY = PREFIX.append("directory");
 
     private final Map<String, Map<String, String>> byQueue = new ConcurrentHashMap<>();
 
@@ -52,6 +56,26 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
     public BindHandler apply(BindHandler parent) {
         return new AbstractBindHandler(parent) {
             @Override
+            public @Nullable Object onSuccess(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
+                String text = directoryText(name, context, parent);
+                return super.onSuccess(
+                        name,
+                        target,
+                        context,
+                        text != null && result instanceof Path found ? DataDirectory.of(text, found) : result);
+            }
+
+            /** Spring fails to make a path of a resource in a jar. */
+            @Override
+            public @Nullable Object onFailure(
+                    ConfigurationPropertyName name, Bindable<?> target, BindContext context, Exception error)
+                    throws Exception {
+                String text = directoryText(name, context, parent);
+                return text == null ? super.onFailure(name, target, context, error) : Path.of(text);
+            }
+
+            @Override
             public void onFinish(
                     ConfigurationPropertyName name, Bindable<?> target, BindContext context, @Nullable Object result)
                     throws Exception {
@@ -63,6 +87,19 @@ final class AddedProperties implements ConfigurationPropertiesBindHandlerAdvisor
                 super.onFinish(name, target, context, result);
             }
         };
+    }
+
+    /** Returns the value as it was written, if this is the directory and it was given as a path rather than a URL. */
+    private static @Nullable String directoryText(
+            ConfigurationPropertyName name, BindContext context, BindHandler handler) {
+        ConfigurationProperty property = context.getConfigurationProperty();
+        if (!DIRECTORY.equals(name) || property == null || !(property.getValue() instanceof CharSequence)) {
+            return null;
+        }
+        String text = context.getBinder()
+                .bind(name, Bindable.of(String.class), handler)
+                .orElse("");
+        return text.isBlank() || ResourceUtils.isUrl(text) ? null : text;
     }
 
     private void bindOptions(Binder binder, BindHandler handler) {

@@ -66,6 +66,12 @@ final class AvailabilityMonitor
         }
     }
 
+    /** On an executor, the monitor could declare readiness again after the shutdown has begun. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
     @Override
     public void destroy() {
         timer.shutdownNow();

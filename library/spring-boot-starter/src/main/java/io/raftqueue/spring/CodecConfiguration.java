@@ -2,6 +2,8 @@ package io.raftqueue.spring;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.codec.JsonCodec;
 import io.raftqueue.codec.PayloadCodec;
 import java.lang.reflect.Type;
@@ -15,6 +17,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The default codecs, with the application's mapper. {@link Jackson3} is imported first, so it takes precedence. */
@@ -29,11 +32,16 @@ final class CodecConfiguration {
         @ConditionalOnMissingBean
         PayloadCodecFactory raftQueueCodecs(JsonMapper applicationMapper) {
             JsonMapper mapper = Jackson2Nodes.addTo(applicationMapper);
-            return withTextAndBytes(type -> {
-                ObjectReader reader = mapper.readerFor(mapper.constructType(type))
-                        .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-                return PayloadCodec.<Object>of("application/json", mapper::writeValueAsBytes, reader::readValue);
-            });
+            return defaults(
+                    type -> codec(mapper, type, mapper.writer()),
+                    type -> codec(mapper, type, mapper.writerFor(mapper.constructType(type))),
+                    new PayloadTypes(mapper.serializationConfig()::findMixInClassFor));
+        }
+
+        private static PayloadCodec<Object> codec(JsonMapper mapper, Type type, ObjectWriter writer) {
+            ObjectReader reader =
+                    mapper.readerFor(mapper.constructType(type)).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+            return PayloadCodec.of("application/json", writer::writeValueAsBytes, reader::readValue);
         }
     }
 
@@ -43,7 +51,7 @@ final class CodecConfiguration {
         @ConditionalOnMissingBean
         PayloadCodecFactory raftQueueCodecs(ObjectProvider<ObjectMapper> mappers) {
             ObjectMapper mapper = mappers.getIfAvailable();
-            return withTextAndBytes(type -> {
+            PayloadCodecFactory json = type -> {
                 TypeReference<Object> reference = new TypeReference<>() {
                     @Override
                     public Type getType() {
@@ -51,14 +59,49 @@ final class CodecConfiguration {
                     }
                 };
                 return mapper == null ? JsonCodec.of(reference) : JsonCodec.of(reference, mapper);
-            });
+            };
+            return defaults(
+                    json, json, new PayloadTypes(type -> mapper == null ? null : mapper.findMixInClassFor(type)));
         }
     }
 
-    static PayloadCodecFactory withTextAndBytes(PayloadCodecFactory json) {
+    /** @param exact writes a value as the given type, with the type ids that its arguments call for */
+    private static PayloadCodecFactory defaults(
+            PayloadCodecFactory json, PayloadCodecFactory exact, PayloadTypes types) {
         Map<Type, PayloadCodec<?>> codecs = new ConcurrentHashMap<>();
         codecs.put(String.class, PayloadCodec.string());
         codecs.put(byte[].class, PayloadCodec.bytes());
-        return type -> codecs.computeIfAbsent(type, json::codecFor);
+        return type -> codecs.computeIfAbsent(
+                type,
+                absent -> absent instanceof Class<?> raw && raw.getTypeParameters().length > 0
+                        ? new ErasedCodec(json.codecFor(raw), exact, types)
+                        : json.codecFor(absent));
+    }
+
+    /** The codec of a generic class without its type arguments, as the template knows a payload. */
+    private static final class ErasedCodec implements PayloadCodec<Object> {
+        private final PayloadCodec<?> erased;
+        private final PayloadCodecFactory exact;
+        private final PayloadTypes types;
+        private final Map<Type, PayloadCodec<?>> byType = new ConcurrentHashMap<>();
+
+        ErasedCodec(PayloadCodec<?> erased, PayloadCodecFactory exact, PayloadTypes types) {
+            this.erased = erased;
+            this.exact = exact;
+            this.types = types;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // both types are those of the value
+        public EncodedPayload encode(Object value) throws Exception {
+            Type type = types.withPolymorphicArguments(value);
+            return ((PayloadCodec<Object>) (type == null ? erased : byType.computeIfAbsent(type, exact::codecFor)))
+                    .encode(value);
+        }
+
+        @Override
+        public Object decode(EncodedMessage message) throws Exception {
+            return erased.decode(message);
+        }
     }
 }

@@ -20,6 +20,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.Ordered;
 
 /**
@@ -46,9 +47,15 @@ final class ListenerContainer
     private volatile List<ListenerMethod> listeners = List.of();
     private volatile boolean readyEventPublished;
 
+    /** Spring Boot announces this after the ready event, but an application's multicaster may reorder the two. */
+    private volatile boolean acceptingAnnounced;
+
     @GuardedBy("lock")
     @SuppressWarnings("IdentityHashMapUsage") // a listener's hash code would call its bean's
     private final Map<ListenerMethod, Worker> workers = new IdentityHashMap<>();
+
+    @GuardedBy("lock")
+    private final List<JobTimerThread> timers = new ArrayList<>();
 
     @GuardedBy("lock")
     private final List<CompletableFuture<Void>> draining = new ArrayList<>();
@@ -86,9 +93,13 @@ final class ListenerContainer
     public void onApplicationEvent(ApplicationEvent event) {
         if (event instanceof ApplicationReadyEvent readyEvent && readyEvent.getApplicationContext() == context) {
             readyEventPublished = true;
-        } else if (event instanceof AvailabilityChangeEvent<?> change) {
-            // Follows the ready event, once all of its listeners have run.
-            if (readyEventPublished && change.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
+            if (acceptingAnnounced && hasOwnMulticaster()) {
+                onReady();
+            }
+        } else if (event instanceof AvailabilityChangeEvent<?> change
+                && change.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
+            acceptingAnnounced = true;
+            if (readyEventPublished) { // and all of its listeners have run
                 onReady();
             }
         } else if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
@@ -101,6 +112,16 @@ final class ListenerContainer
                 beginDrain();
             }
         }
+    }
+
+    /** An executor would start the listeners late, and pause them after the shutdown has gone on. */
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+
+    private boolean hasOwnMulticaster() {
+        return context.containsBeanDefinition(AbstractApplicationContext.APPLICATION_EVENT_MULTICASTER_BEAN_NAME);
     }
 
     private void onReady() {
@@ -124,6 +145,11 @@ final class ListenerContainer
                 if (!workers.containsKey(listener) && !configurer.isPending(queue)) {
                     workers.put(listener, listener.subscribe());
                     LOG.info("{} listens to queue {}", listener.name(), queue);
+                    if (listener.timer() != null) {
+                        var timer = new JobTimerThread(listener.name(), listener.timer());
+                        timers.add(timer);
+                        timer.start();
+                    }
                 }
             }
         }
@@ -142,10 +168,15 @@ final class ListenerContainer
     @GuardedBy("lock")
     private void beginDrain() {
         workers.values().forEach(Worker::pause);
-        workers.forEach((listener, worker) -> draining.add(CompletableFuture.runAsync(
-                worker::close,
-                task -> new Thread(task, "raftqueue-drain-" + listener.queue().name()).start())));
+        workers.forEach((listener, worker) -> drain(listener.queue().name(), worker::close));
         workers.clear();
+        timers.forEach(timer -> drain("timer", timer::close));
+        timers.clear();
+    }
+
+    @GuardedBy("lock")
+    private void drain(String name, Runnable close) {
+        draining.add(CompletableFuture.runAsync(close, task -> new Thread(task, "raftqueue-drain-" + name).start()));
     }
 
     @Override

@@ -11,21 +11,25 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * A validated {@link QueueListener} method, and its adapter to a worker.
+ * A validated {@link QueueListener} or {@link QueueScheduled} method, and its adapter to a worker.
  *
  * @param name the class and the method, for logs and metrics
  * @param method invocable on {@code bean}, which may be a proxy
+ * @param timer sends the messages of a scheduled method; null for a listener
  */
 record ListenerMethod(
         String name,
@@ -36,11 +40,13 @@ record ListenerMethod(
         WorkerOptions options,
         int batchSize,
         Duration linger,
-        Observations observations) {
+        Observations observations,
+        @Nullable JobTimer timer) {
     private static final Logger LOG = LoggerFactory.getLogger(ListenerMethod.class);
 
     /** What the method receives of each message. */
     enum View {
+        NOTHING,
         PAYLOAD,
         MESSAGE,
         DELIVERY;
@@ -49,25 +55,29 @@ record ListenerMethod(
             return switch (this) {
                 case PAYLOAD -> delivery.payload();
                 case MESSAGE -> delivery.message();
-                case DELIVERY -> delivery;
+                case DELIVERY, NOTHING -> delivery;
             };
         }
     }
 
     /** The shape of the method's parameter. */
     record Parameter(boolean batch, View view, Type payloadType) {
-        /** @throws IllegalArgumentException if a listener cannot have a parameter of this type */
-        static Parameter of(Type type) {
+        /**
+         * @param owner the bean's class, which may bind type variables
+         * @throws IllegalArgumentException if a listener cannot have a parameter of this type
+         */
+        static Parameter of(Type declared, Class<?> owner) {
+            Type type = GenericTypeResolver.resolveType(declared, owner);
             Class<?> raw = rawClass(type);
             if (raw == Deliveries.class || (raw != List.class && Collection.class.isAssignableFrom(raw))) {
                 throw new IllegalArgumentException("its parameter is a " + raw.getSimpleName()
                         + ": use List<T> for a batch, or Message<T> for a payload that is a collection");
             }
-            Type element = raw == List.class ? argument(type) : type;
+            Type element = raw == List.class ? argument(type, owner) : type;
             Class<?> wrapper = rawClass(element);
             View view =
                     wrapper == Delivery.class ? View.DELIVERY : wrapper == Message.class ? View.MESSAGE : View.PAYLOAD;
-            Type payload = view == View.PAYLOAD ? element : argument(element);
+            Type payload = view == View.PAYLOAD ? element : argument(element, owner);
             if (!(payload instanceof Class || payload instanceof ParameterizedType)) {
                 throw new IllegalArgumentException("its payload type " + payload.getTypeName() + " is not concrete");
             }
@@ -82,9 +92,13 @@ record ListenerMethod(
             return ResolvableType.forType(type).toClass();
         }
 
-        private static Type argument(Type type) {
+        /** Kotlin compiles {@code List<Order>} to {@code List<? extends Order>} unless the class is final. */
+        private static Type argument(Type type, Class<?> owner) {
             if (type instanceof ParameterizedType parameterized) {
-                return parameterized.getActualTypeArguments()[0];
+                Type argument = parameterized.getActualTypeArguments()[0];
+                return argument instanceof WildcardType wildcard && wildcard.getUpperBounds()[0] != Object.class
+                        ? GenericTypeResolver.resolveType(wildcard.getUpperBounds()[0], owner)
+                        : argument;
             }
             throw new IllegalArgumentException(type.getTypeName() + " has no type argument");
         }
@@ -128,7 +142,7 @@ record ListenerMethod(
 
     private void invoke(Object argument) throws Exception {
         try {
-            method.invoke(bean, argument);
+            method.invoke(bean, parameter.view() == View.NOTHING ? new Object[0] : new Object[] {argument});
         } catch (InvocationTargetException e) {
             ReflectionUtils.rethrowException(e.getTargetException());
         }

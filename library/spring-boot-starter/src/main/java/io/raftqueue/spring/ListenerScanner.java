@@ -4,37 +4,38 @@ import io.raftqueue.Backoff;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.spring.AnnotatedMethods.Found;
+import io.raftqueue.spring.ListenerMethod.Parameter;
+import io.raftqueue.spring.ListenerMethod.View;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.aop.scope.ScopedProxyUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.boot.convert.DurationStyle;
-import org.springframework.core.GenericTypeResolver;
-import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
-import org.springframework.util.ClassUtils;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ReflectionUtils;
 
-/**
- * Finds and validates the {@link QueueListener} methods. It goes through the bean definitions instead of
- * post-processing instances, so it also finds lazy beans, and always gets the outermost proxy.
- */
+/** Validates the {@link QueueListener} and {@link QueueScheduled} methods, and binds each to its outermost proxy. */
 final class ListenerScanner {
+    private static final Logger LOG = LoggerFactory.getLogger(ListenerScanner.class);
     private static final int DEFAULT_BATCH_SIZE = 100;
     private static final int MAX_BATCH_SIZE = 1_000;
 
@@ -65,62 +66,84 @@ final class ListenerScanner {
 
     List<ListenerMethod> scan() {
         List<ListenerMethod> listeners = new ArrayList<>();
-        for (String beanName : beans.getBeanNamesForType(Object.class)) {
-            Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : targetClass(beanName);
-            if (type == null || type.getName().startsWith("org.springframework.")) {
-                continue;
-            }
-            annotatedMethods(type).forEach((method, annotation) -> {
-                String name = type.getSimpleName() + "." + method.getName();
-                Object bean = beans.getBean(beanName);
-                try {
-                    listeners.add(listener(name, bean, type, method, annotation));
-                } catch (IllegalArgumentException | IllegalStateException e) {
-                    throw new SetupException(
-                            "@QueueListener " + name + " of bean '" + beanName + "' is invalid: " + e.getMessage(),
-                            "A listener is a void instance method with one parameter: T, Message<T>, Delivery<T>, or a"
-                                    + " List of one of them. Check its attributes too.",
-                            e);
+        for (Found found : AnnotatedMethods.in(beans)) {
+            Object bean = beans.getBean(found.beanName());
+            try {
+                checkSignature(bean, found.type(), found.method());
+                if (found.annotation() instanceof QueueScheduled scheduled) {
+                    job(found, bean, scheduled).ifPresent(listeners::add);
+                } else {
+                    listeners.add(listener(found, bean, (QueueListener) found.annotation()));
                 }
-            });
+            } catch (IllegalArgumentException | IllegalStateException | BeansException e) {
+                throw new SetupException(
+                        found + " is invalid: " + e.getMessage(),
+                        found.annotation() instanceof QueueScheduled
+                                ? "A job is a void instance method with no parameter or an Instant. Its cron has six"
+                                        + " fields, from the second to the day of the week, such as \"0 30 2 * * *\"."
+                                : "A listener is a void instance method with one parameter: T, Message<T>, Delivery<T>,"
+                                        + " or a List of one of them. Check its attributes too.",
+                        e);
+            }
         }
+        listeners.stream()
+                .collect(Collectors.groupingBy(listener -> listener.queue().name()))
+                .forEach(ListenerScanner::checkSharing);
         return listeners;
     }
 
-    private @Nullable Class<?> targetClass(String beanName) {
-        String scopedTarget = ScopedProxyUtils.getTargetBeanName(beanName);
-        Object instance = beans.getSingleton(beanName);
-        Class<?> type = beans.containsBean(scopedTarget)
-                ? beans.getType(scopedTarget)
-                : instance == null || instance instanceof FactoryBean
-                        ? AutoProxyUtils.determineTargetClass(beans, beanName)
-                        : AopProxyUtils.ultimateTargetClass(instance);
-        return type == null ? null : ClassUtils.getUserClass(type);
-    }
-
-    private static Map<Method, QueueListener> annotatedMethods(Class<?> type) {
-        try {
-            return MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<QueueListener>)
-                    method -> AnnotatedElementUtils.findMergedAnnotation(method, QueueListener.class));
-        } catch (IllegalStateException e) {
-            if (e.getCause() instanceof LinkageError) {
-                return Map.of(); // a library's class whose methods refer to an absent optional dependency
-            }
-            throw e;
+    private static void checkSharing(String queue, List<ListenerMethod> sharing) {
+        List<String> names = sharing.stream().map(ListenerMethod::name).sorted().toList();
+        if (sharing.size() > 1 && sharing.stream().anyMatch(listener -> listener.timer() != null)) {
+            throw new SetupException(
+                    names + " share queue " + queue + ", so they would take each other's runs.",
+                    "Give each @QueueScheduled method a queue of its own.");
+        }
+        if (sharing.stream().map(ListenerMethod::method).distinct().count() > 1) {
+            LOG.warn(
+                    "{} all listen to queue {}, so each message goes to any one of them, whatever its type. Give each"
+                            + " its own queue, or use one listener for a common supertype with @JsonTypeInfo",
+                    names,
+                    queue);
         }
     }
 
-    private ListenerMethod listener(String name, Object bean, Class<?> type, Method method, QueueListener annotation) {
-        checkSignature(bean, type, method);
-        var parameter = ListenerMethod.Parameter.of(
-                GenericTypeResolver.resolveType(method.getGenericParameterTypes()[0], type));
+    /** Returns nothing if the job is disabled. */
+    private Optional<ListenerMethod> job(Found found, Object bean, QueueScheduled annotation) {
+        Parameter parameter = found.method().getParameterCount() == 0
+                ? new Parameter(false, View.NOTHING, Instant.class)
+                : parameter(found);
+        require(!parameter.batch() && parameter.payloadType() == Instant.class, "its parameter is not an Instant");
+        String cron = resolve(annotation.cron());
+        if (cron.equals(Scheduled.CRON_DISABLED)) {
+            return Optional.empty();
+        }
+        var schedule = new Schedule(cron, attribute("zone", annotation.zone(), zone -> zone, "UTC"));
+        RaftQueue<?> queue = provider.queue(resolve(annotation.value()), JobTimer.TICKS);
+        return Optional.of(new ListenerMethod(
+                found.name(),
+                bean,
+                invocable(found.method(), bean),
+                parameter,
+                queue,
+                options(queue.name(), 1, annotation.maxRun(), annotation.backoff()),
+                1,
+                Duration.ZERO,
+                observations,
+                new JobTimer(provider, queue.name(), schedule, InstantSource.system())));
+    }
+
+    private ListenerMethod listener(Found found, Object bean, QueueListener annotation) {
+        Parameter parameter = parameter(found);
         require(
                 parameter.batch()
                         || (annotation.batchSize().isEmpty()
                                 && annotation.linger().isEmpty()),
                 "batchSize and linger need a List parameter");
         RaftQueue<?> queue = provider.queue(resolve(annotation.value()), codecs.codecFor(parameter.payloadType()));
-        WorkerOptions options = options(queue.name(), annotation);
+        int concurrency = attribute(
+                "concurrencyString", annotation.concurrencyString(), Integer::valueOf, annotation.concurrency());
+        WorkerOptions options = options(queue.name(), concurrency, annotation.maxRun(), annotation.backoff());
         int batchSize = attribute("batchSize", annotation.batchSize(), Integer::valueOf, DEFAULT_BATCH_SIZE);
         require(
                 batchSize >= 1 && batchSize <= MAX_BATCH_SIZE,
@@ -129,14 +152,33 @@ final class ListenerScanner {
         require(
                 !linger.isNegative() && linger.compareTo(options.maxRun()) < 0,
                 "linger must not be negative, and must be shorter than maxRun");
+        return new ListenerMethod(
+                found.name(),
+                bean,
+                invocable(found.method(), bean),
+                parameter,
+                queue,
+                options,
+                batchSize,
+                linger,
+                observations,
+                null);
+    }
+
+    private static Parameter parameter(Found found) {
+        Type[] types = found.method().getGenericParameterTypes();
+        require(types.length == 1, "it has " + types.length + " parameters");
+        return Parameter.of(types[0], found.type());
+    }
+
+    private static Method invocable(Method method, Object bean) {
         Method invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
         ReflectionUtils.makeAccessible(invocable);
-        return new ListenerMethod(name, bean, invocable, parameter, queue, options, batchSize, linger, observations);
+        return invocable;
     }
 
     private static void checkSignature(Object bean, Class<?> type, Method method) {
         int modifiers = method.getModifiers();
-        require(method.getParameterCount() == 1, "it has " + method.getParameterCount() + " parameters");
         require(
                 method.getReturnType() == void.class,
                 "it returns " + method.getReturnType().getSimpleName() + ", which would be ignored");
@@ -150,16 +192,10 @@ final class ListenerScanner {
                 "it is @Async, so a message would be acknowledged before it is handled");
     }
 
-    private WorkerOptions options(String queue, QueueListener annotation) {
-        WorkerOptions options = WorkerOptions.of(attribute(
-                        "concurrencyString",
-                        annotation.concurrencyString(),
-                        Integer::valueOf,
-                        annotation.concurrency()))
-                .drain(drain);
-        options = options.maxRun(
-                attribute("maxRun", annotation.maxRun(), DurationStyle::detectAndParse, options.maxRun()));
-        Duration[] delays = attribute("backoff", annotation.backoff(), ListenerScanner::durations, new Duration[0]);
+    private WorkerOptions options(String queue, int concurrency, String maxRun, String backoff) {
+        WorkerOptions options = WorkerOptions.of(concurrency).drain(drain);
+        options = options.maxRun(attribute("maxRun", maxRun, DurationStyle::detectAndParse, options.maxRun()));
+        Duration[] delays = attribute("backoff", backoff, ListenerScanner::durations, new Duration[0]);
         if (delays.length > 0) {
             options = options.backoff(Backoff.steps(delays));
         }

@@ -8,6 +8,7 @@ import io.raftqueue.RaftQueueClientBuilder;
 import io.raftqueue.Tls;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -19,6 +20,9 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.aot.AbstractAotProcessor;
+import org.springframework.core.SpringProperties;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
@@ -26,8 +30,12 @@ import org.springframework.util.unit.DataSize;
 /** Creates the client or the node that the properties ask for. Neither waits for the cluster. */
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnMissingBean(QueueProvider.class)
+@Conditional(ProviderConfiguration.AnyMode.class)
 class ProviderConfiguration {
-    private static final String CHOICES = """
+    static final String CLIENT = "raftQueueClient";
+    static final String NODE = "raftQueueNode";
+    static final String NOT_CONFIGURED = "RaftQueue is not configured as a client, a node or a temporary node.";
+    static final String CHOICES = """
             Set one of the following:
 
                 raftqueue.servers=http://q1:3000,http://q2:3000,http://q3:3000
@@ -39,7 +47,7 @@ class ProviderConfiguration {
                 raftqueue.temporary=true
                     to run a node that keeps nothing, for tests""";
 
-    @Bean
+    @Bean(CLIENT)
     @Conditional(ClientMode.class)
     RaftQueueClient raftQueueClient(RaftQueueProperties properties, ObjectProvider<SslBundles> bundles) {
         if (properties.directory() != null || !properties.members().isEmpty()) {
@@ -65,7 +73,7 @@ class ProviderConfiguration {
         }
     }
 
-    @Bean
+    @Bean(NODE)
     @Conditional(NodeMode.class)
     RaftNode raftQueueNode(RaftQueueProperties properties, AddedProperties added, ObjectProvider<SslBundles> bundles)
             throws InterruptedException {
@@ -75,7 +83,7 @@ class ProviderConfiguration {
         if (properties.directory() == null) {
             throw new SetupException(
                     properties.members().isEmpty()
-                            ? "RaftQueue is not configured as a client, a node or a temporary node."
+                            ? NOT_CONFIGURED
                             : "raftqueue.members is set, but the node has no raftqueue.directory.",
                     CHOICES);
         }
@@ -108,7 +116,7 @@ class ProviderConfiguration {
     }
 
     /** Waits for the election, so that a test finds the application healthy as soon as it has started. */
-    private static RaftNode temporaryNode(RaftQueueProperties properties) throws InterruptedException {
+    static RaftNode temporaryNode(RaftQueueProperties properties) throws InterruptedException {
         RaftNode node = RaftNode.temporary();
         try {
             node.awaitReady(properties.timeout());
@@ -144,25 +152,54 @@ class ProviderConfiguration {
                 cause);
     }
 
-    private static boolean isClient(ConditionContext context) {
-        Binder binder = Binder.get(context.getEnvironment());
-        return !binder.bind("raftqueue.temporary", Boolean.class).orElse(false)
-                && !binder.bind("raftqueue.servers", Bindable.listOf(String.class))
+    /** The properties of the deployment are unknown then, so both beans are defined; see {@link ProviderSelection}. */
+    static boolean isAheadOfTimeBuild() {
+        return SpringProperties.getFlag(AbstractAotProcessor.AOT_PROCESSING);
+    }
+
+    static boolean isTemporary(Environment environment) {
+        return Binder.get(environment)
+                .bind("raftqueue.temporary", Boolean.class)
+                .orElse(false);
+    }
+
+    static boolean isClient(Environment environment) {
+        return !isTemporary(environment)
+                && !Binder.get(environment)
+                        .bind("raftqueue.servers", Bindable.listOf(String.class))
                         .orElse(List.of())
                         .isEmpty();
+    }
+
+    /** Without a mode the starter stays inactive, so that adding it to an application changes nothing. */
+    static final class AnyMode extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            Environment environment = context.getEnvironment();
+            boolean named = Stream.of("servers", "directory", "members")
+                    .map(name -> "raftqueue." + name)
+                    .anyMatch(name -> environment.containsProperty(name) || environment.containsProperty(name + "[0]"));
+            return new ConditionOutcome(
+                    isAheadOfTimeBuild() || named || isClient(environment) || isTemporary(environment),
+                    "needs raftqueue.servers, raftqueue.directory or raftqueue.temporary");
+        }
     }
 
     static final class ClientMode extends SpringBootCondition {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return new ConditionOutcome(isClient(context), "needs raftqueue.servers without raftqueue.temporary");
+            return new ConditionOutcome(
+                    isAheadOfTimeBuild() || isClient(context.getEnvironment()),
+                    "needs raftqueue.servers without raftqueue.temporary");
         }
     }
 
     static final class NodeMode extends SpringBootCondition {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return new ConditionOutcome(!isClient(context), "needs raftqueue.temporary or no raftqueue.servers");
+            return new ConditionOutcome(
+                    isAheadOfTimeBuild() || !isClient(context.getEnvironment()),
+                    "needs raftqueue.temporary or no raftqueue.servers");
         }
     }
 }

@@ -19,7 +19,7 @@ import org.springframework.context.annotation.Role;
 
 /**
  * Configures RaftQueue from the {@link RaftQueueProperties}, on Spring Boot 3.5 and 4. Each bean backs off if the
- * application defines its own.
+ * application defines its own. Without a mode or a provider of the application's, the starter stays inactive.
  *
  * @since 0.3.0
  */
@@ -35,10 +35,7 @@ import org.springframework.context.annotation.Role;
     ProviderConfiguration.class,
     CodecConfiguration.Jackson3.class,
     CodecConfiguration.Jackson2.class,
-    OutboxConfiguration.class,
-    ActuatorConfiguration.Boot3Health.class,
-    ActuatorConfiguration.Boot4Health.class,
-    ActuatorConfiguration.Metrics.class
+    IntegrationConfiguration.class
 })
 public class RaftQueueAutoConfiguration {
     RaftQueueAutoConfiguration() {}
@@ -49,8 +46,22 @@ public class RaftQueueAutoConfiguration {
         return new AddedProperties();
     }
 
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ProviderSelection raftQueueProviderSelection() {
+        return new ProviderSelection();
+    }
+
+    /** @param properties bound even so, which reports a misspelled mode */
+    @Bean
+    @ConditionalOnMissingBean(QueueProvider.class)
+    InactiveStarter raftQueueInactive(ConfigurableApplicationContext context, RaftQueueProperties properties) {
+        return new InactiveStarter(context.getBeanFactory());
+    }
+
     /** @param properties binding them has filled {@code settings} */
     @Bean
+    @ConditionalOnBean(QueueProvider.class)
     @ConditionalOnMissingBean
     QueueConfigurer raftQueueConfigurer(
             QueueProvider provider, RaftQueueProperties properties, AddedProperties settings) {
@@ -58,6 +69,7 @@ public class RaftQueueAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnBean(QueueProvider.class)
     @ConditionalOnMissingBean
     QueueTemplate queueTemplate(
             QueueProvider provider,
@@ -76,6 +88,7 @@ public class RaftQueueAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnBean(QueueProvider.class)
     @ConditionalOnMissingBean(QueueListeners.class)
     ListenerContainer queueListeners(
             ConfigurableApplicationContext context,
@@ -97,13 +110,14 @@ public class RaftQueueAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnBean(QueueProvider.class)
     @ConditionalOnMissingBean
     QueueHealth raftQueueHealth(QueueProvider provider, QueueConfigurer configurer) {
         return new QueueHealth(provider, configurer);
     }
 
     @Bean
-    @ConditionalOnBean(ApplicationAvailability.class)
+    @ConditionalOnBean({QueueProvider.class, ApplicationAvailability.class})
     @ConditionalOnMissingBean(name = "raftQueueAvailability")
     AvailabilityMonitor raftQueueAvailability(
             ApplicationContext context,

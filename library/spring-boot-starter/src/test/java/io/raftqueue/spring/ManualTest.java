@@ -2,8 +2,6 @@ package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.pages.Page;
 import java.io.IOException;
@@ -16,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.springframework.core.io.Resource;
-import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The manual lists exactly the properties and attributes that exist. */
 class ManualTest {
@@ -35,18 +33,10 @@ class ManualTest {
     @Test
     void thePropertyTableMatchesTheMetadata() throws IOException {
         Map<String, String> metadata = new TreeMap<>();
-        for (Resource resource : new PathMatchingResourcePatternResolver()
-                .getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
-            for (JsonNode property : new ObjectMapper()
-                    .readTree(resource.getContentAsByteArray())
-                    .path("properties")) {
-                String name = property.path("name").asText();
-                if (name.contains("raftqueue")) {
-                    assertThat(property.path("description").asText()).as(name).isNotEmpty();
-                    metadata.put(name, property.path("defaultValue").asText());
-                }
-            }
-        }
+        ConfigurationMetadata.properties().forEach((name, property) -> {
+            assertThat(property.path("description").asText()).as(name).isNotEmpty();
+            metadata.put(name, property.path("defaultValue").asText());
+        });
         Map<String, String> table = new TreeMap<>();
         for (List<String> row : manual().tables("## Properties")) {
             Page.code(row.get(0)).forEach(name -> table.put(name, row.get(1).replace("`", "")));
@@ -60,10 +50,14 @@ class ManualTest {
                 .containsExactlyInAnyOrderElementsOf(components(QueueSettings.class));
     }
 
-    @Test
-    void everyAttributeIsDocumented() throws IOException {
-        assertThat(manual().tables("## Listeners").stream().flatMap(row -> Page.code(row.get(0)).stream()))
-                .containsAll(Stream.of(QueueListener.class.getDeclaredMethods())
+    @ParameterizedTest
+    @CsvSource({
+        "io.raftqueue.spring.QueueListener, ## Listeners",
+        "io.raftqueue.spring.QueueScheduled, ## Recurring jobs"
+    })
+    void everyAttributeIsDocumented(Class<?> annotation, String heading) throws IOException {
+        assertThat(manual().tables(heading).stream().flatMap(row -> Page.code(row.get(0)).stream()))
+                .containsAll(Stream.of(annotation.getDeclaredMethods())
                         .map(Method::getName)
                         .toList());
     }

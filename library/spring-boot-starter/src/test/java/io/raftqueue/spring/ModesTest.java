@@ -332,7 +332,8 @@ class ModesTest {
 
     @Test
     void withoutAModeTheFailureNamesTheThreeChoices() {
-        FailureAnalysis analysis = new SetupFailureAnalyzer().analyze(catchThrowable(applications::start));
+        FailureAnalysis analysis =
+                new SetupFailureAnalyzer().analyze(catchThrowable(() -> applications.start(Greetings.class)));
         assertThat(analysis.getDescription()).contains("not configured");
         assertThat(analysis.getAction()).contains("raftqueue.servers=", "raftqueue.directory=", "raftqueue.temporary=");
     }

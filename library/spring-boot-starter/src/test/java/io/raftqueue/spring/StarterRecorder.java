@@ -2,8 +2,6 @@ package io.raftqueue.spring;
 
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftqueue.RaftNode;
 import io.raftqueue.SendOptions;
@@ -22,8 +20,6 @@ import java.util.UUID;
 import javax.sql.DataSource;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.Lifecycle;
-import org.springframework.core.io.Resource;
-import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -49,19 +45,10 @@ final class StarterRecorder {
     /** Returns the name, type and default value of each property. The contents of a map are checked by binding them. */
     static SortedSet<String> properties() throws IOException {
         SortedSet<String> lines = new TreeSet<>();
-        for (Resource metadata : new PathMatchingResourcePatternResolver()
-                .getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
-            for (JsonNode property : new ObjectMapper()
-                    .readTree(metadata.getContentAsByteArray())
-                    .path("properties")) {
-                String name = property.path("name").asText();
-                String type = property.path("type").asText().replaceFirst("(?<=^java.util.Map)<.*", "");
-                if (name.contains("raftqueue")) {
-                    lines.add(name + " " + type + " "
-                            + property.path("defaultValue").asText("-"));
-                }
-            }
-        }
+        ConfigurationMetadata.properties().forEach((name, property) -> {
+            String type = property.path("type").asText().replaceFirst("(?<=^java.util.Map)<.*", "");
+            lines.add(name + " " + type + " " + property.path("defaultValue").asText("-"));
+        });
         return lines;
     }
 

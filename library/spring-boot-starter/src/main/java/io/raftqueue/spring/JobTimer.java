@@ -1,0 +1,163 @@
+package io.raftqueue.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.format.DateTimeParseException;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One instance's part in turning the ticks of a {@link QueueScheduled} method into messages.
+ *
+ * <p>A job has one timer: a named, delayed message that holds the cursor of {@link TimerStep}. Whichever instance leases
+ * it acknowledges it, sends the ticks that are due and sends the next timer, all in one command. So a tick is sent once
+ * without relying on a deduplication window, and the timer survives any crash. Runs are separate messages, so a failing
+ * one cannot stop it.
+ *
+ * <p>Each instance also keeps a delayed message that announces its schedule. The holder follows all announced schedules,
+ * so during a deployment the ticks do not depend on which instance gets the timer.
+ */
+final class JobTimer {
+    static final String QUEUE_SUFFIX = ".timer";
+    static final PayloadCodec<Instant> TICKS = PayloadCodec.of(
+            "text/plain; charset=utf-8",
+            tick -> tick.toString().getBytes(UTF_8),
+            bytes -> Instant.parse(new String(bytes, UTF_8).strip()));
+
+    /** How long an announcement counts unless it is renewed. */
+    static final Duration ANNOUNCEMENT = Duration.ofSeconds(30);
+
+    private static final Logger LOG = LoggerFactory.getLogger(JobTimer.class);
+    private static final String TIMER = "timer";
+    private static final String NO_CURSOR = "start";
+    private static final String INSTANCE = "instance-";
+    private static final int MAX_INSTANCES = 1_000;
+
+    /** A group is delivered one message at a time over all instances, and needs no change of the queue's settings. */
+    private static final SendOptions RUN = SendOptions.none().group("runs");
+
+    private final RaftQueue<Instant> runs;
+    private final RaftQueue<String> timers;
+    private final Schedule schedule;
+    private final InstantSource clock;
+    private final String announcement = INSTANCE + UUID.randomUUID();
+    private boolean cursorWasAhead;
+
+    JobTimer(QueueProvider provider, String queue, Schedule schedule, InstantSource clock) {
+        this.runs = provider.queue(queue, TICKS);
+        this.timers = provider.queue(queue + QUEUE_SUFFIX, PayloadCodec.string());
+        this.schedule = schedule;
+        this.clock = clock;
+    }
+
+    RaftQueue<String> timers() {
+        return timers;
+    }
+
+    /** Announces this instance's schedule, and creates the timer if the job is new or an operator has removed it. */
+    void renew() {
+        timers.send(schedule.toString(), SendOptions.none().name(announcement).delay(ANNOUNCEMENT));
+        // A name does not exclude a timer that is leased by now, so instances that start together also share a key. It
+        // changes only when the timer that it stood for is known to be gone.
+        long previous = 0;
+        while (timers.find(TIMER) == null) {
+            previous = timers.send(
+                    NO_CURSOR, SendOptions.none().name(TIMER).keepExisting(true).key("after-" + previous));
+        }
+    }
+
+    void withdraw() {
+        timers.cancel(announcement);
+    }
+
+    /** Handles and acknowledges a message of the timer queue. */
+    void handle(Delivery<String> delivery) {
+        MessageStatus<String> timer = timers.find(TIMER);
+        if (timer == null || timer.message().id() != delivery.id()) {
+            delivery.ack(); // an announcement that has lapsed, or a timer that has a successor
+            return;
+        }
+        Collection<Schedule> announced = announced();
+        Instant now = clock.instant();
+        Instant cursor = cursor(delivery.payload(), now);
+        TimerStep step = TimerStep.of(announced, cursor, now);
+        try {
+            acknowledge(delivery, step);
+        } catch (QueueFullException e) {
+            if (step.ticks().size() < 2) {
+                throw e;
+            }
+            acknowledge(delivery, step.firstTickOnly()); // the queue may never have room for all
+        }
+        report(cursor, now, step);
+    }
+
+    private void acknowledge(Delivery<String> timer, TimerStep step) {
+        SendOptions next = SendOptions.none().name(TIMER).delay(step.delay().plusMillis(1)); // delays are rounded down
+        timer.ack(sends -> {
+            step.ticks().forEach(tick -> sends.send(runs, tick, RUN));
+            sends.send(timers, step.cursor().toString(), next);
+        });
+    }
+
+    private Collection<Schedule> announced() {
+        Map<String, Schedule> schedules = new HashMap<>(Map.of(schedule.toString(), schedule));
+        for (MessageStatus<String> status : timers.inspect(Set.of(MessageState.DELAYED), 0, MAX_INSTANCES)) {
+            String name = status.message().name();
+            if (name != null && name.startsWith(INSTANCE)) {
+                try {
+                    schedules.computeIfAbsent(status.message().payload(), Schedule::parse);
+                } catch (IllegalArgumentException e) { // such as a zone that only a newer JDK knows
+                    LOG.warn("job {} ignores the schedule of another instance: {}", runs.name(), e.getMessage());
+                }
+            }
+        }
+        return schedules.values();
+    }
+
+    private Instant cursor(String payload, Instant now) {
+        try {
+            return payload.equals(NO_CURSOR) ? now : Instant.parse(payload);
+        } catch (DateTimeParseException e) {
+            LOG.warn("the timer of job {} was overwritten, and starts anew: {}", runs.name(), e.getMessage());
+            return now;
+        }
+    }
+
+    private void report(Instant cursor, Instant now, TimerStep step) {
+        if (step.skipped()) {
+            LOG.warn(
+                    "job {} missed the ticks between {} and {}",
+                    runs.name(),
+                    cursor,
+                    step.ticks().get(0));
+        }
+        boolean ahead = cursor.isAfter(now.plus(TimerStep.CATCH_UP));
+        if (ahead && !cursorWasAhead) {
+            LOG.error(
+                    "job {} has sent its ticks up to {}, but this instance's clock shows {}: correct the clocks, and"
+                            + " purge queue {} to resume before that time",
+                    runs.name(),
+                    cursor,
+                    now,
+                    timers.name());
+        }
+        cursorWasAhead = ahead;
+    }
+}

@@ -1,0 +1,95 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.simulation.FreePorts;
+import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.SpringApplicationAotProcessor;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+
+/** An application is processed ahead of time without a mode, and gets one when it is deployed. */
+@Tag("slow")
+class AheadOfTimeTest {
+    @TempDir
+    Path directory;
+
+    @ImportAutoConfiguration(RaftQueueAutoConfiguration.class)
+    static class Service {
+        public static void main(String[] arguments) {
+            try (var context = SpringApplication.run(Service.class, arguments)) {
+                context.getBean(QueueTemplate.class);
+                System.out.println(
+                        context.getBean(QueueProvider.class) instanceof RaftNode
+                                ? "runs as a node"
+                                : "runs as a client");
+            }
+        }
+    }
+
+    private String classPath() {
+        return directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path");
+    }
+
+    private String java(String... arguments) throws Exception {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                classPath()));
+        command.addAll(List.of(arguments));
+        Path log = directory.resolve("log");
+        Process process = new ProcessBuilder(command)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        try {
+            assertThat(process.waitFor()).as(Files.readString(log)).isZero();
+            return Files.readString(log);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void theDeploymentChoosesTheMode() throws Exception {
+        String main = Service.class.getName();
+        java(
+                SpringApplicationAotProcessor.class.getName(),
+                main,
+                "sources",
+                "resources",
+                "classes",
+                "example",
+                "service");
+        List<String> javac = new ArrayList<>(List.of(
+                "-proc:none",
+                "-nowarn",
+                "-cp",
+                classPath(),
+                "-d",
+                directory.resolve("classes").toString()));
+        try (Stream<Path> files = Files.walk(directory.resolve("sources"))) {
+            files.filter(Files::isRegularFile).map(Path::toString).forEach(javac::add);
+        }
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)))
+                .isZero();
+
+        String ahead = "-Dspring.aot.enabled=true";
+        assertThat(java(ahead, main, "--raftqueue.servers=localhost:" + FreePorts.one()))
+                .contains("runs as a client");
+        assertThat(java(ahead, main, "--raftqueue.directory=data")).contains("runs as a node");
+    }
+}

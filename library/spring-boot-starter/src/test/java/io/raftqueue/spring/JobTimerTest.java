@@ -1,0 +1,195 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftqueue.Delivery;
+import io.raftqueue.Message;
+import io.raftqueue.MessageState;
+import io.raftqueue.QueueFullException;
+import io.raftqueue.QueueProvider;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.codec.PayloadCodec;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Instances share a job on a real node. The test sets their clocks, and decides who gets the timer when. */
+class JobTimerTest {
+    private static final Instant NOON = Instant.parse("2030-01-10T12:00:00Z");
+    private static final RaftNode NODE = RaftNode.temporary();
+
+    @RegisterExtension
+    final Warnings warnings = new Warnings();
+
+    private final String job = UUID.randomUUID().toString();
+    private final RaftQueue<Instant> runs = NODE.queue(job, JobTimer.TICKS);
+    private final RaftQueue<String> timers = NODE.queue(job + JobTimer.QUEUE_SUFFIX, PayloadCodec.string());
+    private Instant now = NOON;
+
+    @AfterAll
+    static void closeNode() {
+        NODE.close();
+    }
+
+    private JobTimer start(String cron) {
+        var instance = new JobTimer(NODE, job, new Schedule(cron, "UTC"), () -> now);
+        instance.renew();
+        return instance;
+    }
+
+    private Delivery<String> leaseTimer() throws InterruptedException {
+        timers.release(timers.find("timer").message().id());
+        return timers.lease();
+    }
+
+    private void step(JobTimer instance, long secondsAfterNoon) throws InterruptedException {
+        now = NOON.plusSeconds(secondsAfterNoon);
+        instance.handle(leaseTimer());
+    }
+
+    private List<Long> sent() {
+        return runs.browse(100).stream()
+                .map(Message::payload)
+                .map(tick -> Duration.between(NOON, tick).toSeconds())
+                .toList();
+    }
+
+    @Test
+    void noDeduplicationWindowIsNeededThroughRestartsAndOutages() throws Exception {
+        runs.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        timers.configure(settings -> settings.deduplicationWindow(Duration.ZERO));
+        warnings.collect();
+        step(start("@hourly"), 0);
+        step(start("@hourly"), 3_600);
+        step(start("@hourly"), 3_599); // a slow clock
+        step(start("@hourly"), 3_601);
+        assertThat(warnings.lines).isEmpty();
+        step(start("@hourly"), 1_000 * 3_600 + 900);
+        assertThat(sent()).containsExactly(3_600L, 1_000 * 3_600L);
+        assertThat(warnings.lines).singleElement().asString().contains("missed the ticks between 2030-01-10T13:00:01Z");
+    }
+
+    @Test
+    void anInstanceThatStalledWithTheTimerSendsNothing() throws Exception {
+        JobTimer stalled = start("*/2 * * * * *");
+        step(stalled, 0);
+        Delivery<String> held = leaseTimer();
+        step(start("*/2 * * * * *"), 5);
+        assertThatThrownBy(() -> stalled.handle(held)).isInstanceOf(StaleDeliveryException.class);
+        assertThat(sent()).containsExactly(2L, 4L);
+    }
+
+    @Test
+    void instancesThatStartTogetherCreateOneTimer() throws Exception {
+        var leased = new AtomicReference<Delivery<String>>();
+        Object overtaken = Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {RaftQueue.class}, (proxy, method, arguments) -> {
+                    Object result = method.invoke(timers, arguments);
+                    if (method.getName().equals("find") && result == null) {
+                        start("@daily");
+                        leased.set(leaseTimer());
+                    }
+                    return result;
+                });
+        var provider = (QueueProvider) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {QueueProvider.class},
+                (proxy, method, arguments) -> overtaken);
+
+        new JobTimer(provider, job, new Schedule("@daily", "UTC"), () -> now).renew();
+
+        assertThat(timers.inspect(EnumSet.allOf(MessageState.class), 0, 10))
+                .filteredOn(status -> "timer".equals(status.message().name()))
+                .extracting(status -> status.message().id())
+                .containsExactly(leased.get().id());
+    }
+
+    @Test
+    void bothSchedulesApplyUntilTheOldInstanceStops() throws Exception {
+        JobTimer old = start("*/2 * * * * *");
+        step(old, 0);
+        JobTimer changed = start("*/3 * * * * *");
+        step(old, 3);
+        step(changed, 6);
+        old.withdraw();
+        step(changed, 12);
+        assertThat(sent()).containsExactly(2L, 3L, 4L, 6L, 9L, 12L);
+    }
+
+    @Test
+    void theScheduleOfACrashedInstanceLapses() throws Exception {
+        start("*/2 * * * * *");
+        long announcement = timers.inspect(EnumSet.of(MessageState.DELAYED), 0, 1)
+                .get(0)
+                .message()
+                .id();
+        JobTimer changed = start("*/3 * * * * *");
+        step(changed, 0);
+        timers.release(announcement); // as when its delay is over
+        changed.handle(timers.lease());
+        step(changed, 6);
+        assertThat(sent()).containsExactly(3L, 6L);
+        assertThat(timers.find(announcement)).isNull();
+    }
+
+    @Test
+    void aFullQueueDelaysTicks() throws Exception {
+        JobTimer instance = start("*/2 * * * * *");
+        runs.configure(settings -> settings.maxMessages(1));
+        step(instance, 0);
+        step(instance, 2);
+        assertThatThrownBy(() -> step(instance, 4)).isInstanceOf(QueueFullException.class);
+        runs.poll();
+        step(instance, 5);
+        assertThat(sent()).containsExactly(4L);
+    }
+
+    @Test
+    void ticksAreMadeUpOneAtATimeInAQueueWithLittleRoom() throws Exception {
+        JobTimer instance = start("*/2 * * * * *");
+        runs.configure(settings -> settings.maxMessages(1));
+        step(instance, 0);
+        step(instance, 5);
+        assertThat(runs.poll()).isEqualTo(NOON.plusSeconds(2));
+        step(instance, 5);
+        assertThat(sent()).containsExactly(4L);
+    }
+
+    @Test
+    void aClockThatWasFarAheadIsReportedAndAPurgeResumesTheJob() throws Exception {
+        JobTimer instance = start("@hourly");
+        warnings.collect();
+        step(instance, 1_000_000);
+        step(instance, 0);
+        step(instance, 10);
+        assertThat(warnings.lines).singleElement().asString().contains("purge queue " + timers.name());
+
+        timers.purge();
+        instance.renew();
+        step(instance, 20);
+        step(instance, 3_600);
+        assertThat(sent()).containsExactly(3_600L);
+    }
+
+    @Test
+    void runsDoNotOverlapAndADeadLetterHoldsUpNone() throws Exception {
+        JobTimer instance = start("*/2 * * * * *");
+        step(instance, 0);
+        step(instance, 2);
+        Delivery<Instant> first = runs.lease();
+        step(instance, 4);
+        assertThat(runs.lease(Duration.ZERO)).isNull();
+        first.reject("broken");
+        assertThat(runs.lease().payload()).isEqualTo(NOON.plusSeconds(4));
+    }
+}
