@@ -2,8 +2,6 @@ package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftqueue.QueueProvider;
-import io.raftqueue.RaftNode;
 import io.raftqueue.simulation.FreePorts;
 import java.io.File;
 import java.nio.file.Files;
@@ -15,28 +13,13 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.SpringApplication;
 import org.springframework.boot.SpringApplicationAotProcessor;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 
 /** An application is processed ahead of time without a mode, and gets one when it is deployed. */
 @Tag("slow")
 class AheadOfTimeTest {
     @TempDir
     Path directory;
-
-    @ImportAutoConfiguration(RaftQueueAutoConfiguration.class)
-    static class Service {
-        public static void main(String[] arguments) {
-            try (var context = SpringApplication.run(Service.class, arguments)) {
-                context.getBean(QueueTemplate.class);
-                System.out.println(
-                        context.getBean(QueueProvider.class) instanceof RaftNode
-                                ? "runs as a node"
-                                : "runs as a client");
-            }
-        }
-    }
 
     private String classPath() {
         return directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path");
@@ -46,6 +29,7 @@ class AheadOfTimeTest {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-Dlogging.level.org.springframework.boot.diagnostics=error",
                 "-cp",
                 classPath()));
         command.addAll(List.of(arguments));
@@ -65,7 +49,7 @@ class AheadOfTimeTest {
 
     @Test
     void theDeploymentChoosesTheMode() throws Exception {
-        String main = Service.class.getName();
+        String main = AheadOfTimeService.class.getName();
         java(
                 SpringApplicationAotProcessor.class.getName(),
                 main,
