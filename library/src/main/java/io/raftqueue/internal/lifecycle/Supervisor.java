@@ -128,12 +128,15 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
         while (!closed) {
             if (reported == null) {
                 LockSupport.park(this);
+                boolean unused = Thread.interrupted(); // otherwise it could never park again
             } else {
                 try {
                     awaitMemory();
                     recover();
                 } catch (VirtualMachineError e) {
                     reported = e;
+                } catch (LinkageError e) {
+                    // The logging framework could not initialize a class on the full heap, so nothing can be logged.
                 }
             }
         }
@@ -147,7 +150,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
                 if (!closed) {
                     action.run();
                 }
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | LinkageError e) { // a class initializer may have run out of memory
                 LOG.error("a step of the recovery of {} failed", name, e);
             }
         }
