@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -151,5 +152,25 @@ class ErrorRecoveryTest {
                 .hasMessageContaining("ran out of memory");
         queue.send("order");
         assertThat(queue.take()).isEqualTo("order");
+    }
+
+    @Test
+    void takenMessageThatHasNotReachedItsCallerIsPutBack() throws Exception {
+        var decoding = new CountDownLatch(1);
+        var recovered = new CountDownLatch(1);
+        PayloadCodec<String> slow = PayloadCodec.of("text/plain", text -> text.getBytes(UTF_8), bytes -> {
+            decoding.countDown();
+            recovered.await();
+            return new String(bytes, UTF_8);
+        });
+        queue.send("order");
+        CompletableFuture<String> taking = client.queue("orders", slow).pollAsync(ofSeconds(600));
+        decoding.await();
+
+        recover();
+        await().until(taking::isCompletedExceptionally);
+        recovered.countDown();
+
+        assertThat(queue.poll(ofSeconds(20))).isEqualTo("order");
     }
 }

@@ -54,12 +54,17 @@ final class Handovers {
     /** Returns the messages offered to a caller that has withdrawn. The result is false if there are none. */
     boolean takeBack(Caller<?> caller, List<Runnable> outside) {
         synchronized (callers) {
-            List<FetchedMessage> messages = offered.remove(caller);
-            if (messages == null) {
-                return false;
-            }
+            List<FetchedMessage> messages = withdrawOffer(caller);
             putBack(messages, outside);
-            return true;
+            return !messages.isEmpty();
+        }
+    }
+
+    /** Removes the messages offered to a caller, if any. They must then be put back. */
+    List<FetchedMessage> withdrawOffer(Caller<?> caller) {
+        synchronized (callers) {
+            List<FetchedMessage> messages = offered.remove(caller);
+            return messages == null ? List.of() : messages;
         }
     }
 

@@ -143,6 +143,9 @@ final class WaitingCallers {
         }
         inFlight.forEach(result -> result.cancel(false));
         for (Caller<?> caller : unfinished) {
+            if (caller.decide()) {
+                leave(caller); // first, so that its next request cannot overtake the messages that were offered to it
+            }
             caller.failRegardless(failures.unknown("the JVM ran out of memory"));
         }
     }
@@ -532,7 +535,9 @@ final class WaitingCallers {
 
     /** Withdraws a caller that has cancelled or completed its own future. */
     void leave(Caller<?> caller) {
-        change(outside -> onLeave(caller, outside));
+        if (!change(outside -> onLeave(caller, outside))) {
+            consumers.putBack(handovers.withdrawOffer(caller), returned -> {});
+        }
     }
 
     private synchronized void onLeave(Caller<?> caller, List<Runnable> outside) {
