@@ -177,6 +177,18 @@ final class Settlements<M extends HeldMessage> {
         }
     }
 
+    /** Submits again what a replaced machine has not seen confirmed. */
+    void takeOver(Settlements<M> old, long now) {
+        List<Command<M>> unconfirmed = new ArrayList<>(old.retries);
+        unconfirmed.addAll(old.inFlight);
+        for (Command<M> command : unconfirmed) {
+            if (!command.abandoned) {
+                submit(command.messages, command.settlement, now);
+            }
+        }
+        gatherAck(old.gatheredAcks, now);
+    }
+
     /** Makes the current attempt of every command its last. */
     void abandon(long now) {
         flush(now);

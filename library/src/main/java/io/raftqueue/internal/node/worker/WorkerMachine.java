@@ -229,8 +229,8 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     /**
-     * Starts this new machine in the place of one that an error may have left inconsistent. The old one's requests and
-     * settlements are forgotten, and a message that it has lost is redelivered when its lease expires.
+     * Starts this new machine in the place of one that an error may have left inconsistent. The old one's requests are
+     * forgotten, its settlements are repeated, and a message that it has lost is redelivered when its lease expires.
      *
      * @param handlers the old machine's tasks whose handlers will still return
      */
@@ -244,9 +244,7 @@ final class WorkerMachine<M extends HeldMessage> {
             running.add(task);
             scheduleLeaseCheck(runOf(task).messages.get(0).leaseNanos(), now);
         }
-        for (M handled : old.settlements.pendingAcks()) {
-            settlements.gatherAck(List.of(handled), now);
-        }
+        settlements.takeOver(old.settlements, now);
         List<M> unstarted = new ArrayList<>();
         old.buffer.forEach(run -> unstarted.addAll(run.messages));
         settlements.release(unstarted, now);

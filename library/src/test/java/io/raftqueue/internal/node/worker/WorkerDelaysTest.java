@@ -4,6 +4,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
 import java.time.Duration;
 import java.util.List;
@@ -104,5 +105,34 @@ class WorkerDelaysTest {
         assertThat(machine.takeEffects()).noneMatch(Effect.Overdue.class::isInstance);
         machine.tick(ofSeconds(5).toNanos());
         assertThat(machine.takeEffects()).anyMatch(Effect.Overdue.class::isInstance);
+    }
+
+    /** A client's recovery fails the settlements in flight just before it replaces the machine. */
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+    void replacementSettlesAtOnceWhatWasUnconfirmed(boolean acked, boolean failed) {
+        List<Message> handled = List.of(new Message(1, ofSeconds(30).toNanos()));
+        Settlement settlement = acked ? Settlement.ack() : Settlement.nack("declined");
+        machine.leased(start(), handled, 20, Long.MAX_VALUE, 0);
+        Task<Message> task = ((Effect.Start<Message>) take(Effect.Start.class)).task();
+        assertThat(machine.taskStarted(task, 0)).isNotNull();
+        var outcome = new WorkerMachine.Outcome<Message>(settlement, handled, List.of(), false);
+        assertThat(machine.handlerReturned(task, outcome, 0)).isNull();
+        var command = ((Effect.Settle<Message>) take(Effect.Settle.class)).command();
+        if (failed) {
+            assertThat(machine.settleFailed(command, Failure.TRANSIENT, 0)).isTrue();
+        }
+        var replacement = new WorkerMachine<Message>(WorkerOptions.of(1), 1, 0);
+
+        replacement.takeOver(machine, List.of(), 0);
+
+        assertThat(replacement.takeEffects())
+                .filteredOn(Effect.Settle.class::isInstance)
+                .map(effect -> ((Effect.Settle<Message>) effect).command())
+                .singleElement()
+                .satisfies(again -> {
+                    assertThat(again.messages).isEqualTo(handled);
+                    assertThat(again.settlement).isEqualTo(settlement);
+                });
     }
 }
