@@ -18,7 +18,8 @@ public record ShortenDelays(String queue, long millis, long belowId, long belowE
     static ShortenDelays of(QueueData queue, long millis, long appliedIndex) {
         long belowEntry = appliedIndex + 1;
         for (TrackedMessage message : queue.tracked.inOrder()) {
-            if (message.state == StoredState.LEASED) {
+            // A delivery can still fail after its lease has expired.
+            if (message.state == StoredState.LEASED || (message.entry > 0 && !message.fenced)) {
                 belowEntry = Math.min(belowEntry, message.entry);
             }
         }

@@ -101,4 +101,28 @@ class MachineSleepTest {
 
         assertThat(take("reports")).isZero();
     }
+
+    private Result.Leased lease(long millis) {
+        return (Result.Leased) apply(new DeliveryCommand.Lease("jobs", 1, 0, millis, 5, null));
+    }
+
+    private void retryInAnHour(Result.Leased leased) {
+        var delivery = new DeliveryCommand.Delivery(leased.firstId(), leased.entry());
+        apply(new DeliveryCommand.Nack(
+                "jobs", leased.queueUid(), List.of(delivery), DeliveryCommand.NackType.RETRY, HOUR, null));
+    }
+
+    @Test
+    void retryOfAnExpiredLeaseThatBeginsAfterWakingKeepsItsLength() {
+        send("jobs", 24 * HOUR, -1);
+        send("jobs", -1, -1);
+        Result.Leased expired = lease(1_000);
+        scenario.advance(3);
+
+        stepClock(8 * HOUR, 1);
+        retryInAnHour(expired);
+        scenario.advance(12);
+
+        assertThat(take("jobs")).isZero();
+    }
 }
