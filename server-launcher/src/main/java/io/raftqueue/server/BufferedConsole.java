@@ -22,7 +22,8 @@ final class BufferedConsole {
     /** What a queued write costs beside its bytes. */
     private static final int OVERHEAD_BYTES = 64;
 
-    private static final Duration EXIT_TIMEOUT = Duration.ofMillis(500);
+    /** At exit, a reader that takes nothing for this long counts as stalled. */
+    private static final Duration EXIT_PATIENCE = Duration.ofMillis(500);
 
     private static volatile @Nullable BufferedConsole installed;
 
@@ -42,6 +43,9 @@ final class BufferedConsole {
     @GuardedBy("this")
     private long droppedLines;
 
+    @GuardedBy("this")
+    private long completedWrites;
+
     /** @param warnings receives the number of dropped lines, in their place */
     BufferedConsole(PrintStream warnings) {
         this.warnings = warnings;
@@ -58,11 +62,11 @@ final class BufferedConsole {
         }
     }
 
-    /** Gives the reader a moment to take the last lines. */
-    static void flushBeforeExit() throws InterruptedException {
+    /** Waits for the reader to take the last lines, unless it has stalled, and at most for this long. */
+    static void flushBeforeExit(Duration limit) throws InterruptedException {
         BufferedConsole console = installed;
         if (console != null) {
-            console.flush(EXIT_TIMEOUT);
+            console.flush(EXIT_PATIENCE, limit);
         }
     }
 
@@ -130,6 +134,7 @@ final class BufferedConsole {
     }
 
     private synchronized void removeHead() {
+        completedWrites++;
         pendingBytes -= pending.remove().bytes.length + OVERHEAD_BYTES;
         if (pending.isEmpty() && droppedLines > 0) {
             add(warnings, new byte[0]); // a quiet node may write nothing for hours
@@ -137,11 +142,19 @@ final class BufferedConsole {
         notifyAll();
     }
 
-    /** Waits until everything is written, or the timeout expires. */
-    synchronized void flush(Duration timeout) throws InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        while (!pending.isEmpty() && deadline - System.nanoTime() > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+    /** Waits until everything is written, one write takes longer than {@code patience}, or the limit is reached. */
+    synchronized void flush(Duration patience, Duration limit) throws InterruptedException {
+        long end = System.nanoTime() + limit.toNanos();
+        while (!pending.isEmpty()) {
+            long before = completedWrites;
+            long deadline = System.nanoTime() + Math.min(patience.toNanos(), end - System.nanoTime());
+            while (completedWrites == before) {
+                long left = deadline - System.nanoTime();
+                if (left <= 0) {
+                    return;
+                }
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            }
         }
     }
 }

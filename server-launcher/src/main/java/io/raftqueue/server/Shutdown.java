@@ -20,6 +20,9 @@ final class Shutdown {
     /** Less than the ten seconds that the documentation promises and that Docker allows by default. */
     private static final Duration TIMEOUT = Duration.ofSeconds(9);
 
+    /** The same, including the time for the last log lines. */
+    private static final Duration TIMEOUT_WITH_LOG = TIMEOUT.plusMillis(500);
+
     private static final AtomicReference<Shutdown> LATEST = new AtomicReference<>();
 
     private final Runnable close;
@@ -60,11 +63,12 @@ final class Shutdown {
 
     private void runHook() {
         boolean signalled = !exiting;
+        long start = System.nanoTime();
         try {
             if (signalled) {
                 closeInTime();
             }
-            BufferedConsole.flushBeforeExit();
+            BufferedConsole.flushBeforeExit(TIMEOUT_WITH_LOG.minusNanos(System.nanoTime() - start));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -7,6 +7,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BufferedConsoleTest {
@@ -17,7 +19,7 @@ class BufferedConsoleTest {
     /** Until now nothing was taken from the buffer, as if the reader had stalled. */
     private List<String> resumeReader() throws InterruptedException {
         Thread writer = console.start();
-        console.flush(Duration.ofMinutes(1));
+        console.flush(Duration.ofMinutes(1), Duration.ofMinutes(1));
         writer.interrupt();
         return written.toString(UTF_8).lines().toList();
     }
@@ -45,5 +47,25 @@ class BufferedConsoleTest {
         int kept = lines.size() - 1;
         assertThat(kept * 1_000).isBetween(BufferedConsole.MAX_BYTES * 9 / 10, BufferedConsole.MAX_BYTES);
         assertThat(lines.get(kept)).startsWith("WARN " + (3_000 - kept) + " log lines were dropped");
+    }
+
+    @Test
+    @Tag("gate")
+    void slowReaderGetsTheLastLine() throws Exception {
+        PrintStream err = console.buffer(new PrintStream(terminal) {
+            @Override
+            public void flush() {
+                LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
+            }
+        });
+        for (int i = 1; i <= 30; i++) {
+            err.writeBytes((i + "\n").getBytes(UTF_8));
+        }
+
+        Thread writer = console.start();
+        console.flush(Duration.ofSeconds(2), Duration.ofMinutes(1));
+        writer.interrupt();
+
+        assertThat(written.toString(UTF_8)).endsWith("30\n");
     }
 }
