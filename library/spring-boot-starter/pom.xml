@@ -21,6 +21,8 @@
     <hibernate.version>6.6.53.Final</hibernate.version>
     <logback.version>1.5.34</logback.version>
     <micrometer-tracing.version>1.5.12</micrometer-tracing.version>
+    <mariadb.version>3.5.8</mariadb.version>
+    <mysql.version>9.7.0</mysql.version>
     <postgresql.version>42.7.14</postgresql.version>
     <absent.dependencies>org.springframework.boot:spring-boot-health,tools.jackson.core:*</absent.dependencies>
     <test.forks>2</test.forks>
@@ -191,6 +193,24 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.mariadb.jdbc</groupId>
+          <artifactId>mariadb-java-client</artifactId>
+          <version>${mariadb.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.mysql</groupId>
+          <artifactId>mysql-connector-j</artifactId>
+          <version>${mysql.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <exclusion>
+              <groupId>com.google.protobuf</groupId>
+              <artifactId>protobuf-java</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
           <groupId>org.postgresql</groupId>
           <artifactId>postgresql</artifactId>
           <version>${postgresql.version}</version>
@@ -212,6 +232,8 @@
         <spring-boot.version>${spring-boot4.version}</spring-boot.version>
         <hibernate.version>7.4.15.Final</hibernate.version>
         <logback.version>1.6.6</logback.version>
+        <mariadb.version>3.5.11</mariadb.version>
+        <mysql.version>26.10.0</mysql.version>
         <micrometer-tracing.version>1.8.0</micrometer-tracing.version>
         <absent.dependencies>none:none</absent.dependencies>
       </properties>
