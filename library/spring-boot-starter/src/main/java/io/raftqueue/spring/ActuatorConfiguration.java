@@ -24,9 +24,9 @@ final class ActuatorConfiguration {
     static class Boot3Health {
         @Bean
         @ConditionalOnMissingBean(name = "raftQueueHealthIndicator")
-        HealthIndicator raftQueueHealthIndicator(QueueHealth health) {
+        HealthIndicator raftQueueHealthIndicator(QueueHealth health, ObjectProvider<Outbox> outbox) {
             return () -> {
-                QueueHealth.Report report = health.check();
+                QueueHealth.Report report = health.check(outbox.getIfUnique());
                 return Health.status(report.status().name())
                         .withDetails(report.details())
                         .build();
@@ -40,9 +40,10 @@ final class ActuatorConfiguration {
     static class Boot4Health {
         @Bean
         @ConditionalOnMissingBean(name = "raftQueueHealthIndicator")
-        org.springframework.boot.health.contributor.HealthIndicator raftQueueHealthIndicator(QueueHealth health) {
+        org.springframework.boot.health.contributor.HealthIndicator raftQueueHealthIndicator(
+                QueueHealth health, ObjectProvider<Outbox> outbox) {
             return () -> {
-                QueueHealth.Report report = health.check();
+                QueueHealth.Report report = health.check(outbox.getIfUnique());
                 return org.springframework.boot.health.contributor.Health.status(
                                 report.status().name())
                         .withDetails(report.details())

@@ -2,7 +2,7 @@ package io.raftqueue.spring;
 
 import io.raftqueue.SendOptions;
 import io.raftqueue.codec.EncodedPayload;
-import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,19 +10,21 @@ import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** The outbox for PostgreSQL and H2: joins the caller's transaction, and ties the relay to the context's lifecycle. */
+/** The outbox in a SQL database: joins the caller's transaction, and ties the relay to the context's lifecycle. */
 final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSingleton, SmartLifecycle, DisposableBean {
     private static final Logger LOG = LoggerFactory.getLogger(JdbcOutbox.class);
-    private static final Set<String> DATABASES = Set.of("PostgreSQL", "H2");
 
     private final OutboxTable table;
+    private final OutboxMonitor monitor;
     private final OutboxRelay relay;
+    private final CommitTracker tracker;
     private final Iterable<PlatformTransactionManager> managers;
     private final boolean createTable;
     private final boolean dropTable;
@@ -33,14 +35,21 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
     /** Why this outbox cannot be used. An application that never calls sendOnCommit must still start. */
     private volatile @Nullable String unsupported;
 
+    private volatile boolean optional;
+    private volatile boolean prepared;
+    private final AtomicBoolean warnedOfLateCall = new AtomicBoolean();
+
     JdbcOutbox(
             OutboxTable table,
+            OutboxMonitor monitor,
             OutboxRelay relay,
             Iterable<PlatformTransactionManager> managers,
             boolean createTable,
             boolean dropTable) {
         this.table = table;
+        this.monitor = monitor;
         this.relay = relay;
+        this.tracker = new CommitTracker(table.dataSource());
         this.managers = managers;
         this.createTable = createTable;
         this.dropTable = dropTable;
@@ -48,13 +57,31 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
 
     @Override
     public void afterPropertiesSet() {
-        String database = table.databaseName();
-        if (DATABASES.contains(database)) {
-            table.prepare(createTable);
-        } else {
-            unsupported = "sendOnCommit supports PostgreSQL and H2, but the database is " + database
-                    + ": define an Outbox bean for it";
+        OutboxTable.Database database = table.database();
+        OutboxDialect dialect = database.dialect();
+        if (dialect == null) {
+            unsupported = "sendOnCommit supports PostgreSQL, MySQL, MariaDB and H2, but the database is "
+                    + database.name() + ": define an Outbox bean for it";
             LOG.info("{}", unsupported);
+            return;
+        }
+        optional = dialect.isOptional();
+        try {
+            table.prepare(createTable);
+            prepared = true;
+            monitor.check();
+        } catch (RuntimeException e) {
+            if (!optional && !prepared) {
+                throw e;
+            }
+            String description = e instanceof SetupException
+                    ? String.valueOf(e.getMessage())
+                    : "The outbox table " + table.name() + " could not be checked: "
+                            + NestedExceptionUtils.getMostSpecificCause(e) + ". The check will be repeated.";
+            monitor.report(new OutboxMonitor.Problem(description, optional));
+            if (!(e instanceof SetupException)) {
+                monitor.suspect();
+            }
         }
     }
 
@@ -62,14 +89,14 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
     public void afterSingletonsInstantiated() {
         for (PlatformTransactionManager manager : managers) {
             if (manager instanceof ConfigurableTransactionManager configurable) {
-                CommitTracker.install(configurable);
+                tracker.install(configurable);
             }
         }
     }
 
     @Override
     public void destroy() {
-        if (dropTable && unsupported == null) {
+        if (dropTable && prepared) {
             table.drop();
         }
     }
@@ -79,33 +106,73 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
         if (unsupported != null) {
             throw new IllegalStateException(unsupported);
         }
+        OutboxMonitor.Problem problem = monitor.problem();
+        if (problem != null && optional) {
+            monitor.messageAffected();
+            relay.wake(); // to check again
+            throw new IllegalStateException(problem.description());
+        }
+        requireTransaction();
+        table.insert(queue, payload, options);
+        if (problem != null && problem.stopsRelay()) {
+            monitor.messageAffected();
+        }
+        TransactionSynchronizationManager.registerSynchronization(wakeRelay);
+    }
+
+    private void requireTransaction() {
         if (!TransactionSynchronizationManager.isActualTransactionActive()) {
             throw new IllegalTransactionStateException(
                     "sendOnCommit needs a transaction: call it from a @Transactional method, or use send");
         }
         // After a transaction has completed, its listeners still see it as active, but without synchronization.
-        if (!TransactionSynchronizationManager.isSynchronizationActive() || CommitTracker.hasCommitted()) {
+        CommitTracker.State state = TransactionSynchronizationManager.isSynchronizationActive()
+                ? tracker.state()
+                : CommitTracker.State.COMMITTED;
+        boolean late = state == CommitTracker.State.JOINED_AFTER_COMPLETION;
+        // Restoring auto-commit mode commits what a late method has written, including its message. JPA has restored it
+        // by now, and nothing does if the pool turns it off.
+        if (state == CommitTracker.State.COMMITTED
+                || (late && !(table.database().autoCommit() && table.isInTransaction()))) {
             throw new IllegalTransactionStateException("sendOnCommit was called after its transaction had completed:"
                     + " call it earlier, such as in the phase BEFORE_COMMIT, or in a new transaction");
         }
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw new IllegalTransactionStateException("sendOnCommit cannot write in a read-only transaction");
         }
-        if (!table.isInTransaction()) {
+        if (state == CommitTracker.State.FOREIGN || !table.isInTransaction()) {
             throw new IllegalTransactionStateException(
                     "sendOnCommit needs a transaction of the primary DataSource, but the current one belongs to another"
-                            + " resource");
+                            + " resource: call it from a @Transactional method of the primary one");
         }
-        table.insert(queue, payload, options);
-        TransactionSynchronizationManager.registerSynchronization(wakeRelay);
+        if (late && !warnedOfLateCall.getAndSet(true)) {
+            LOG.warn("sendOnCommit was called by a method that joined a completed transaction, so its message is sent"
+                    + " even if the method fails: give the method the propagation REQUIRES_NEW");
+        }
+    }
+
+    /** Returns why messages cannot be stored or relayed, with the remedy, or null. */
+    @Nullable
+    String problem() {
+        OutboxMonitor.Problem problem = monitor.problem();
+        return problem == null ? unsupported : problem.description();
+    }
+
+    /** Whether a message was refused or is waiting because of the {@link #problem}. */
+    boolean isFailing() {
+        return monitor.problem() != null && monitor.affectsMessages();
     }
 
     double pending() {
-        return unsupported == null ? table.count(false) : 0;
+        return hasTable() ? table.count(false) : 0;
     }
 
     double parked() {
-        return unsupported == null ? table.count(true) : 0;
+        return hasTable() ? table.count(true) : 0;
+    }
+
+    private boolean hasTable() {
+        return unsupported == null && (prepared || monitor.problem() == null);
     }
 
     @Override

@@ -5,7 +5,8 @@ import io.raftqueue.codec.EncodedPayload;
 
 /**
  * Stores the messages of {@link QueueTemplate#sendOnCommit} in the application's database, and relays them after the
- * commit. The starter provides one for PostgreSQL and H2. Define a bean of this type to support another database.
+ * commit. The starter provides one for PostgreSQL, MySQL, MariaDB and H2. Define a bean of this type to support
+ * another database.
  *
  * @since 0.3.0
  */

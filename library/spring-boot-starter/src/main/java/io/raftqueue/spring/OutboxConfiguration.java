@@ -45,7 +45,8 @@ class OutboxConfiguration {
                 ownTable ? outbox.table() + "_" + UUID.randomUUID().toString().substring(0, 8) : outbox.table();
         // A live relay is silent only while it waits for a send.
         var table = new OutboxTable(dataSource, name, properties.timeout().plusSeconds(20));
-        var relay = new OutboxRelay(table, provider, configurer, outbox.batchSize(), outbox.pollInterval());
-        return new JdbcOutbox(table, relay, managers, outbox.createTable(), ownTable);
+        var monitor = new OutboxMonitor(table);
+        var relay = new OutboxRelay(table, monitor, provider, configurer, outbox.batchSize(), outbox.pollInterval());
+        return new JdbcOutbox(table, monitor, relay, managers, outbox.createTable(), ownTable);
     }
 }

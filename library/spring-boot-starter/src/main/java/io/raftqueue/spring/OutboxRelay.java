@@ -25,6 +25,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.BadSqlGrammarException;
 
 /**
  * Moves rows from the outbox table to their queues, on one thread in every instance. A round locks rows, sends them,
@@ -44,6 +45,7 @@ final class OutboxRelay {
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final OutboxTable table;
+    private final OutboxMonitor monitor;
     private final QueueProvider provider;
     private final QueueConfigurer configurer;
     private final int batchSize;
@@ -53,11 +55,13 @@ final class OutboxRelay {
 
     OutboxRelay(
             OutboxTable table,
+            OutboxMonitor monitor,
             QueueProvider provider,
             QueueConfigurer configurer,
             int batchSize,
             Duration pollInterval) {
         this.table = table;
+        this.monitor = monitor;
         this.provider = provider;
         this.configurer = configurer;
         this.batchSize = batchSize;
@@ -131,6 +135,9 @@ final class OutboxRelay {
         /** Returns whether the next round should follow at once. */
         private boolean round() throws InterruptedException {
             try {
+                if (!monitor.allowsRelay()) {
+                    return false;
+                }
                 if (clusterUnreachable) { // do not hold a connection and row locks just to wait for the cluster
                     if (stopping) {
                         return false;
@@ -144,6 +151,7 @@ final class OutboxRelay {
                 warn("the outbox waits for the cluster", e);
                 return true; // the probe has waited
             } catch (RuntimeException | Error e) { // the thread must outlive a lack of memory or of connections
+                monitor.suspect();
                 warn("the outbox was not relayed, and will be retried", e);
                 return false;
             }
@@ -239,9 +247,16 @@ final class OutboxRelay {
             long now = System.nanoTime();
             if (now - nextWarning >= 0) {
                 nextWarning = now + WARNING_INTERVAL_NANOS;
-                LOG.warn("{}: {}", message, cause.toString());
+                LOG.warn("{}: {}", message, describe(cause));
             }
             LOG.debug("{}", message, cause);
         }
+    }
+
+    /** Spring calls a missing privilege "bad SQL grammar", and leaves the database's own words to the cause. */
+    private static String describe(Throwable failure) {
+        return failure instanceof BadSqlGrammarException sql
+                ? sql.getMostSpecificCause().toString()
+                : failure.toString();
     }
 }

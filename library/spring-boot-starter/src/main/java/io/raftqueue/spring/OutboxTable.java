@@ -22,10 +22,13 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.CannotGetJdbcConnectionException;
 import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -41,9 +44,14 @@ import org.springframework.transaction.support.TransactionTemplate;
  * There is no cursor: transactions commit out of {@code seq} order, so a cursor would skip rows.
  */
 final class OutboxTable {
+    private static final Logger LOG = LoggerFactory.getLogger(OutboxTable.class);
     private static final String DEFAULT_NAME = "raftqueue_outbox";
     private static final String COLUMNS = "seq, id, queue, order_key, content_type, payload, options";
+    private static final String WRITTEN_COLUMNS = "id, queue, order_key, content_type, payload, options";
     private static final int CREATE_ATTEMPTS = 3;
+
+    /** The {@code seq} of no row, for trying a statement. */
+    private static final long NO_ROW = -1;
 
     /** Stays below the limit on bind parameters. A relay that finds this many rows taken is not needed. */
     private static final int MAX_SKIPPED = 10_000;
@@ -52,9 +60,14 @@ final class OutboxTable {
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final Manager manager;
-    private final TransactionTemplate transactions;
     private final Duration idleTimeout;
-    private volatile @Nullable String databaseName;
+    private volatile @Nullable Database database;
+
+    /**
+     * @param dialect null if the database is not supported
+     * @param autoCommit whether connections are in auto-commit mode outside a transaction
+     */
+    record Database(String name, @Nullable OutboxDialect dialect, boolean autoCommit) {}
 
     /** @param idleTimeout how long a relay and the database wait for each other before they end a transaction */
     OutboxTable(DataSource dataSource, String name, Duration idleTimeout) {
@@ -68,18 +81,38 @@ final class OutboxTable {
         this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
         this.manager = new Manager(dataSource);
-        this.transactions = new TransactionTemplate(manager);
-        transactions.setIsolationLevel(TransactionDefinition.ISOLATION_READ_COMMITTED);
     }
 
-    String databaseName() {
-        String known = databaseName;
+    String name() {
+        return name;
+    }
+
+    /** The key under which transactions bind their connection. */
+    DataSource dataSource() {
+        return Objects.requireNonNull(manager.getDataSource());
+    }
+
+    Database database() {
+        Database known = database;
         if (known == null) {
-            known = Objects.requireNonNull(jdbc.execute((ConnectionCallback<String>)
-                    connection -> connection.getMetaData().getDatabaseProductName()));
-            databaseName = known;
+            // A connection of its own: one that is bound to a transaction is never in auto-commit mode.
+            try (Connection connection = dataSource().getConnection()) {
+                String product = connection.getMetaData().getDatabaseProductName();
+                known = new Database(product, OutboxDialect.of(product), connection.getAutoCommit());
+            } catch (SQLException e) {
+                throw new CannotGetJdbcConnectionException("Failed to obtain JDBC Connection", e);
+            }
+            database = known;
         }
         return known;
+    }
+
+    private OutboxDialect dialect() {
+        return Objects.requireNonNull(database().dialect());
+    }
+
+    String scriptPath() {
+        return "io/raftqueue/spring/" + dialect().script();
     }
 
     /** Makes sure that the table exists. If it does, no DDL runs, so the user needs no privilege for it. */
@@ -93,13 +126,12 @@ final class OutboxTable {
                                 + (failure == null
                                         ? "."
                                         : ": " + failure.getMostSpecificCause().getMessage()),
-                        "Create it with the script io/raftqueue/spring/outbox.sql in the starter's jar. If the"
+                        "Create it with the script " + scriptPath() + " in the starter's jar. If the"
                                 + " application does not use sendOnCommit, set raftqueue.outbox.enabled=false.",
                         failure);
             }
             try {
-                transactions.executeWithoutResult(
-                        status -> new ResourceDatabasePopulator(script()).execute(dataSource));
+                setUp(() -> new ResourceDatabasePopulator(script()).execute(dataSource));
             } catch (DataAccessException e) {
                 failure = e;
             }
@@ -108,16 +140,25 @@ final class OutboxTable {
 
     private boolean exists() {
         try {
-            jdbc.execute("SELECT " + COLUMNS + ", error FROM " + name + " WHERE 1 = 0");
+            setUp(() -> jdbc.execute("SELECT " + COLUMNS + ", error FROM " + name + " WHERE 1 = 0"));
             return true;
         } catch (BadSqlGrammarException e) {
             return false;
         }
     }
 
+    /** The startup waits for a table that it requires, as during a migration, but not for an optional one. */
+    private void setUp(Runnable work) {
+        if (dialect().isOptional()) {
+            runInTransaction(work);
+        } else {
+            ownTransaction().executeWithoutResult(status -> work.run());
+        }
+    }
+
     private ByteArrayResource script() {
         try {
-            String script = new ClassPathResource("outbox.sql", OutboxTable.class)
+            String script = new ClassPathResource(dialect().script(), OutboxTable.class)
                     .getContentAsString(StandardCharsets.UTF_8)
                     .replaceAll(DEFAULT_NAME + "\\b", name);
             return new ByteArrayResource(script.getBytes(StandardCharsets.UTF_8));
@@ -127,7 +168,30 @@ final class OutboxTable {
     }
 
     void drop() {
-        transactions.executeWithoutResult(status -> jdbc.execute("DROP TABLE IF EXISTS " + name));
+        setUp(() -> jdbc.execute("DROP TABLE IF EXISTS " + name));
+    }
+
+    /** Throws if rows cannot be claimed and deleted. Changes nothing. */
+    void tryRelaying() {
+        runInTransaction(() -> {
+            lock(List.of(NO_ROW));
+            jdbc.update(dialect().delete(name, 1), NO_ROW);
+        });
+    }
+
+    /** Throws if rows cannot be added and parked. Changes nothing. */
+    void tryWriting() {
+        runInTransaction(() -> {
+            jdbc.update("UPDATE " + name + " SET error = NULL WHERE seq = ?", NO_ROW);
+            jdbc.update("INSERT INTO " + name + " (" + WRITTEN_COLUMNS + ") SELECT " + WRITTEN_COLUMNS + " FROM " + name
+                    + " WHERE 1 = 0");
+        });
+    }
+
+    /** See {@link OutboxDialect#flawOf}. */
+    @Nullable
+    String flaw() {
+        return dialect().flawOf(jdbc, name);
     }
 
     /**
@@ -140,15 +204,22 @@ final class OutboxTable {
     }
 
     void insert(String queue, EncodedPayload payload, SendOptions options) {
+        OutboxDialect dialect = dialect();
+        String orderKey = OutboxRow.orderKeyOf(queue, options);
+        String json = dialect.options(OutboxRow.toJson(options));
+        byte[] bytes = payload.bytes();
+        dialect.checkSize(
+                jdbc,
+                queue,
+                (long) bytes.length + json.length() + payload.contentType().length());
         jdbc.update(
-                "INSERT INTO " + name
-                        + " (id, queue, order_key, content_type, payload, options) VALUES (?, ?, ?, ?, ?, ?)",
+                "INSERT INTO " + name + " (" + WRITTEN_COLUMNS + ") VALUES (?, ?, ?, ?, ?, ?)",
                 options.key(),
                 queue,
-                OutboxRow.orderKeyOf(queue, options),
+                orderKey == null ? null : dialect.orderKey(orderKey),
                 payload.contentType(),
-                payload.bytes(),
-                OutboxRow.toJson(options));
+                bytes,
+                json);
     }
 
     long count(boolean parked) {
@@ -158,32 +229,65 @@ final class OutboxTable {
 
     /** Runs work in a transaction of its own, which holds the locks of {@link #claim}. */
     boolean inTransaction(BooleanSupplier work) {
-        return Boolean.TRUE.equals(transactions.execute(status -> {
-            if (databaseName().equals("PostgreSQL")) {
-                jdbc.execute((ConnectionCallback<Boolean>) this::setTimeouts);
-            }
+        OutboxDialect dialect = dialect();
+        TransactionTemplate transaction = ownTransaction();
+        transaction.setIsolationLevel(dialect.sessionIsolation());
+        return Boolean.TRUE.equals(transaction.execute(status -> {
+            var restore = new Restore();
+            TransactionSynchronizationManager.registerSynchronization(restore);
+            jdbc.execute((ConnectionCallback<Boolean>) connection -> {
+                restore.connection = connection;
+                dialect.begin(connection, idleTimeout, step -> restore.steps.add(0, step));
+                return true;
+            });
             return work.getAsBoolean();
         }));
     }
 
-    /** Otherwise either side waits for a peer that has frozen or lost power until TCP notices, which can take hours. */
-    private boolean setTimeouts(Connection connection) throws SQLException {
-        int millis = (int) Math.min(idleTimeout.toMillis(), Integer.MAX_VALUE);
-        int previous = connection.getNetworkTimeout();
-        connection.setNetworkTimeout(Runnable::run, millis);
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                if (status != STATUS_UNKNOWN) { // otherwise the connection is broken
-                    jdbc.execute((ConnectionCallback<Boolean>) pooled -> {
-                        pooled.setNetworkTimeout(Runnable::run, previous); // not every pool resets it
-                        return true;
-                    });
-                }
-            }
+    private void runInTransaction(Runnable work) {
+        inTransaction(() -> {
+            work.run();
+            return true;
         });
-        jdbc.execute("SET LOCAL idle_in_transaction_session_timeout = " + millis);
-        return true;
+    }
+
+    /** Never joins a transaction of the application: on MySQL and H2, DDL would commit it. */
+    private TransactionTemplate ownTransaction() {
+        var transaction = new TransactionTemplate(manager);
+        transaction.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        return transaction;
+    }
+
+    /** Gives a connection back to the pool as it was, or not at all. */
+    private static final class Restore implements TransactionSynchronization {
+        final List<OutboxDialect.Step> steps = new ArrayList<>();
+
+        @Nullable
+        Connection connection;
+
+        @Override
+        public void afterCompletion(int status) {
+            Connection used = connection;
+            if (used == null) {
+                return;
+            }
+            try {
+                for (OutboxDialect.Step step : steps) {
+                    step.run(used);
+                }
+            } catch (SQLException e) {
+                LOG.debug("the outbox closes a connection whose settings it cannot restore", e);
+                abort(used);
+            }
+        }
+
+        private static void abort(Connection connection) {
+            try {
+                connection.abort(Runnable::run);
+            } catch (SQLException e) {
+                LOG.debug("the connection is closed already", e);
+            }
+        }
     }
 
     /**
@@ -275,7 +379,7 @@ final class OutboxTable {
 
     void delete(List<OutboxRow> rows) {
         jdbc.update(
-                "DELETE FROM " + name + " WHERE seq IN " + placeholders(rows),
+                dialect().delete(name, rows.size()),
                 rows.stream().map(OutboxRow::seq).toArray());
     }
 

@@ -7,6 +7,7 @@ import io.raftqueue.RaftQueueException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
 final class QueueHealth {
@@ -44,6 +45,24 @@ final class QueueHealth {
             status = Status.DOWN;
         }
         return new Report(status, details);
+    }
+
+    /**
+     * Adds the outbox, which readiness does not follow: its problems are those of all instances. They change the status
+     * only once they affect a message, because many applications have an outbox that they never use.
+     */
+    Report check(@Nullable Outbox outbox) {
+        Report report = check();
+        if (!(outbox instanceof JdbcOutbox jdbc)) {
+            return report;
+        }
+        String problem = jdbc.problem();
+        if (problem == null) {
+            return report;
+        }
+        Map<String, Object> details = new LinkedHashMap<>(report.details());
+        details.put("outbox", problem);
+        return new Report(jdbc.isFailing() ? Status.DOWN : report.status(), details);
     }
 
     private static Status checkNode(NodeStatus node, Map<String, Object> details) {

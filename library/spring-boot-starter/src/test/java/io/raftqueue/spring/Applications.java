@@ -66,5 +66,6 @@ final class Applications implements AfterEachCallback {
         for (AutoCloseable resource : open) {
             resource.close();
         }
+        open.clear();
     }
 }

@@ -2,8 +2,12 @@ package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftqueue.CodecException;
@@ -21,8 +25,10 @@ import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,41 +39,55 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.MatchAlwaysTransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ReflectionUtils;
 
-/** {@code sendOnCommit} on H2. {@link PostgresOutboxTest} runs the same on PostgreSQL. */
+/** {@code sendOnCommit} on H2. The subclasses of {@link ServerOutboxTest} run the same on real servers. */
 class OutboxTest {
-    private static final SendOptions NONE = SendOptions.none();
+    static final SendOptions NONE = SendOptions.none();
 
     @RegisterExtension
     final Applications applications = new Applications();
 
-    private RaftNode node;
-    private HikariDataSource dataSource;
-    private JdbcTemplate jdbc;
-    private TransactionTemplate transactions;
+    RaftNode node;
+    HikariDataSource dataSource;
+    JdbcTemplate jdbc;
+    TransactionTemplate transactions;
+
+    private ListAppender<ILoggingEvent> log;
 
     /** Returns the URL of an empty database. */
     String emptyDatabase() {
@@ -83,7 +103,7 @@ class OutboxTest {
         transactions = new TransactionTemplate(new JdbcTransactionManager(dataSource));
     }
 
-    private ConfigurableApplicationContext instance(List<Class<?>> sources, String... properties) {
+    ConfigurableApplicationContext instance(List<Class<?>> sources, String... properties) {
         List<String> all = new ArrayList<>(List.of(properties));
         if (all.stream().noneMatch(property -> property.contains("poll-interval"))) {
             all.add("raftqueue.outbox.poll-interval=50ms");
@@ -91,6 +111,7 @@ class OutboxTest {
         return applications.start(
                 sources,
                 context -> {
+                    recordLog(); // now, because the startup has just reset the appenders
                     context.getBeanFactory().registerSingleton("dataSource", dataSource);
                     context.getBeanFactory().registerSingleton("manager", transactions.getTransactionManager());
                     if (all.stream().noneMatch(property -> property.matches("raftqueue.(servers|temporary)=.*"))) {
@@ -100,11 +121,46 @@ class OutboxTest {
                 all.toArray(String[]::new));
     }
 
-    private QueueTemplate start(String... properties) {
+    private void recordLog() {
+        var recorder = new ListAppender<ILoggingEvent>();
+        recorder.list = new CopyOnWriteArrayList<>();
+        recorder.start();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.raftqueue.spring");
+        logger.addAppender(recorder);
+        applications.closeLater(() -> logger.detachAppender(recorder));
+        log = recorder;
+    }
+
+    /** Returns what the starter has logged since the last instance began to start. */
+    String warnings() {
+        return log.list.stream().map(ILoggingEvent::getFormattedMessage).collect(Collectors.joining("\n"));
+    }
+
+    /** Returns the status and the details. The indicator's interface differs between Spring Boot 3 and 4. */
+    static String health(ConfigurableApplicationContext application) {
+        Object indicator = application.getBean("raftQueueHealthIndicator");
+        Method health = ReflectionUtils.findMethod(indicator.getClass(), "health");
+        ReflectionUtils.makeAccessible(health);
+        return String.valueOf(ReflectionUtils.invokeMethod(health, indicator));
+    }
+
+    /** Locks rows as a relay does: by their key, because MySQL would lock all that a search passes. */
+    Connection hold(String condition) throws SQLException {
+        Connection connection = dataSource.getConnection();
+        connection.setAutoCommit(false);
+        try (var statement = connection.createStatement()) {
+            for (long seq : jdbc.queryForList("SELECT seq FROM raftqueue_outbox WHERE " + condition, Long.class)) {
+                statement.execute("SELECT seq FROM raftqueue_outbox WHERE seq = " + seq + " FOR UPDATE");
+            }
+        }
+        return connection;
+    }
+
+    QueueTemplate start(String... properties) {
         return instance(List.of(StarterOnly.class), properties).getBean(QueueTemplate.class);
     }
 
-    private void commit(Runnable work) {
+    void commit(Runnable work) {
         transactions.executeWithoutResult(status -> work.run());
     }
 
@@ -112,15 +168,15 @@ class OutboxTest {
         return node.queue(name, PayloadCodec.string());
     }
 
-    private List<String> payloads(String queue) {
+    List<String> payloads(String queue) {
         return queue(queue).browse(1_000).stream().map(Message::payload).toList();
     }
 
-    private int rows(String condition) {
+    int rows(String condition) {
         return jdbc.queryForObject("SELECT COUNT(*) FROM raftqueue_outbox WHERE " + condition, Integer.class);
     }
 
-    private void awaitRelayed() {
+    void awaitRelayed() {
         await().until(() -> rows("error IS NULL") == 0);
     }
 
@@ -274,6 +330,103 @@ class OutboxTest {
         assertThat(payloads("orders")).containsExactly("kept");
     }
 
+    /** A listener of the phase AFTER_COMMIT or AFTER_ROLLBACK runs in {@code afterCompletion}. */
+    @Test
+    void aMethodThatJoinsACompletedTransactionIsRefusedIfNothingCommitsIt() {
+        dataSource.setAutoCommit(false);
+        QueueTemplate queues = start();
+        for (boolean rollback : List.of(false, true)) {
+            assertThat(afterCompletion(rollback, () -> commit(() -> queues.sendOnCommit("orders", "lost"))))
+                    .isInstanceOf(IllegalTransactionStateException.class)
+                    .hasMessageContaining("BEFORE_COMMIT");
+            assertThat(afterCompletion(
+                            rollback,
+                            () -> propagation(TransactionDefinition.PROPAGATION_REQUIRES_NEW)
+                                    .executeWithoutResult(status -> queues.sendOnCommit("orders", "kept"))))
+                    .isNull();
+        }
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("kept", "kept");
+    }
+
+    @Test
+    void aMethodThatJoinsACompletedTransactionSendsIfAutoCommitModeCommitsIt() {
+        QueueTemplate queues = start();
+        assertThat(afterCompletion(false, () -> commit(() -> queues.sendOnCommit("orders", "late"))))
+                .isNull();
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("late");
+        assertThat(warnings()).contains("REQUIRES_NEW");
+    }
+
+    /** Returns what the callback threw, which Spring would only log. */
+    private Throwable afterCompletion(boolean rollback, Runnable callback) {
+        var thrown = new AtomicReference<Throwable>();
+        transactions.executeWithoutResult(transaction -> {
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                    thrown.set(catchThrowable(callback::run));
+                }
+            });
+            if (rollback) {
+                transaction.setRollbackOnly();
+            }
+        });
+        return thrown.get();
+    }
+
+    @Test
+    void anInnerTransactionOfAnotherDatabaseDoesNotSendWithTheOuterOne() {
+        QueueTemplate queues = start();
+        var other = new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        Consumer<Runnable> inPrimary = transactional(transactions.getTransactionManager());
+        Consumer<Runnable> inOther = transactional(other);
+        Consumer<Runnable> inOthersTemplate =
+                work -> new TransactionTemplate(other).executeWithoutResult(status -> work.run());
+        for (Consumer<Runnable> inner : List.of(inOther, inOthersTemplate)) {
+            inPrimary.accept(() -> inPrimary.accept(() -> {
+                assertThatThrownBy(() -> inner.accept(() -> queues.sendOnCommit("orders", "rolled back")))
+                        .isInstanceOf(IllegalTransactionStateException.class)
+                        .hasMessageContaining("another resource");
+                inner.accept(() -> inPrimary.accept(() -> queues.sendOnCommit("orders", "joined again")));
+                queues.sendOnCommit("orders", "outer");
+            }));
+        }
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("joined again", "outer", "joined again", "outer");
+    }
+
+    /** Runs work as a {@code @Transactional} method of this manager does. */
+    private static Consumer<Runnable> transactional(TransactionManager manager) {
+        Executor direct = Runnable::run;
+        var proxies = new ProxyFactory(direct);
+        proxies.addAdvice(new TransactionInterceptor(manager, new MatchAlwaysTransactionAttributeSource()));
+        return ((Executor) proxies.getProxy())::execute;
+    }
+
+    @Test
+    void anApplicationStartsOnAnUnsupportedDatabase() {
+        DatabaseMetaData oracle = stub(DatabaseMetaData.class, (proxy, method, arguments) -> "Oracle");
+        DataSource database = new DelegatingDataSource(dataSource) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                Connection real = super.getConnection();
+                return stub(
+                        Connection.class,
+                        (proxy, method, arguments) ->
+                                method.getName().equals("getMetaData") ? oracle : method.invoke(real, arguments));
+            }
+        };
+        var application = applications.start(
+                List.of(StarterOnly.class),
+                context -> context.getBeanFactory().registerSingleton("dataSource", database),
+                Applications.TEMPORARY);
+        assertThatThrownBy(() -> application.getBean(QueueTemplate.class).sendOnCommit("orders", "order"))
+                .hasMessageContainingAll("Oracle", "Outbox bean");
+        assertThat(health(application)).startsWith("UP").contains("Oracle");
+    }
+
     @Test
     void innerTransactionsDecideOnTheirOwnMessages() {
         QueueTemplate queues = start();
@@ -347,10 +500,7 @@ class OutboxTest {
             IntStream.range(0, 3).forEach(i -> queues.sendOnCommit("orders", "plain", NONE.key("held" + i)));
             queues.sendOnCommit("orders", "free");
         });
-        try (Connection frozen = dataSource.getConnection();
-                var statement = frozen.createStatement()) {
-            frozen.setAutoCommit(false);
-            statement.execute("SELECT seq FROM raftqueue_outbox WHERE id LIKE 'held%' FOR UPDATE");
+        try (Connection frozen = hold("id LIKE 'held%'")) {
             application.getBean(JdbcOutbox.class).start();
             await().until(() -> !payloads("orders").isEmpty());
             assertThat(payloads("orders")).containsExactly("free");
@@ -442,7 +592,13 @@ class OutboxTest {
         QueueProvider provider = stub(
                 QueueProvider.class,
                 (proxy, method, arguments) -> arguments[0].equals("silent") ? silent : method.invoke(node, arguments));
-        var relay = new OutboxRelay(table, provider, new QueueConfigurer(node, Map.of()), 100, Duration.ofHours(1));
+        var relay = new OutboxRelay(
+                table,
+                new OutboxMonitor(table),
+                provider,
+                new QueueConfigurer(node, Map.of()),
+                100,
+                Duration.ofHours(1));
         applications.closeLater(relay::stop);
         relay.start();
 
@@ -468,10 +624,7 @@ class OutboxTest {
             queues.sendOnCommit("orders", "a3", NONE.group("a"));
             queues.sendOnCommit("orders", "b1", NONE.group("b"));
         });
-        try (Connection frozen = dataSource.getConnection();
-                var statement = frozen.createStatement()) {
-            frozen.setAutoCommit(false);
-            statement.execute("SELECT seq FROM raftqueue_outbox WHERE id = 'held' FOR UPDATE");
+        try (Connection frozen = hold("id = 'held'")) {
             application.getBean(JdbcOutbox.class).start();
             await().until(() -> payloads("orders").contains("b1"));
             commit(() -> queues.sendOnCommit("orders", "b2", NONE.group("b")));
@@ -536,9 +689,13 @@ class OutboxTest {
     }
 
     @Test
-    void theOutboxCanBeLeftToMigrationsOrTurnedOff() {
+    void theTableCanBeLeftToMigrations() {
         assertThatThrownBy(() -> start("raftqueue.outbox.create-table=false"))
                 .hasStackTraceContaining("io/raftqueue/spring/outbox.sql");
+    }
+
+    @Test
+    void theOutboxCanBeTurnedOff() {
         assertThatThrownBy(() -> start("raftqueue.outbox.table=a b")).hasStackTraceContaining("raftqueue.outbox.table");
         QueueTemplate queues = start("raftqueue.outbox.enabled=false");
         assertThatThrownBy(() -> commit(() -> queues.sendOnCommit("orders", "order")))

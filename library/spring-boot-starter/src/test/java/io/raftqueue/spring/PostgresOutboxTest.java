@@ -1,25 +1,28 @@
 package io.raftqueue.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.raftqueue.SendOptions;
-import io.raftqueue.codec.EncodedPayload;
 import io.raftqueue.simulation.Postgres;
+import io.raftqueue.spring.Applications.StarterOnly;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The outbox tests on a real PostgreSQL. */
 @Tag("gate")
-class PostgresOutboxTest extends OutboxTest {
+class PostgresOutboxTest extends ServerOutboxTest {
     private static Postgres postgres;
 
     @BeforeAll
@@ -34,45 +37,78 @@ class PostgresOutboxTest extends OutboxTest {
         }
     }
 
-    @Test
-    void aFrozenRelayLosesItsRows() {
-        var dataSource = new DriverManagerDataSource(postgres.url());
-        var frozen = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofSeconds(2));
-        var other = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
-        frozen.prepare(true);
-        frozen.insert(
-                "orders",
-                new EncodedPayload(new byte[1], "text/plain"),
-                SendOptions.none().key("A-1"));
-        var takenOver = new AtomicBoolean();
-        assertThatThrownBy(() -> frozen.inTransaction(() -> {
-                    assertThat(frozen.claim(1, Set.of())).hasSize(1);
-                    await().until(() ->
-                            other.inTransaction(() -> !other.claim(1, Set.of()).isEmpty()));
-                    takenOver.set(true);
-                    return true;
-                }))
-                .hasStackTraceContaining("PSQLException");
-        assertThat(takenOver).isTrue();
+    @Override
+    String sleep() {
+        return "SELECT pg_sleep(20)";
     }
 
+    @Override
+    String settings() {
+        return "SELECT current_setting('transaction_isolation') || current_setting('idle_in_transaction_session_timeout')";
+    }
+
+    private static JdbcTemplate admin() {
+        return new JdbcTemplate(new DriverManagerDataSource(postgres.url()));
+    }
+
+    /** Another client gets the pooler's only session between any two of the relay's transactions. */
     @Test
-    void aRelayDoesNotWaitForeverForASilentDatabase() {
-        var dataSource = new DriverManagerDataSource(postgres.url());
-        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofSeconds(1));
-        assertThatThrownBy(() -> table.inTransaction(() -> {
-                    new JdbcTemplate(dataSource).execute("SELECT pg_sleep(20)");
-                    return true;
-                }))
-                .hasStackTraceContaining("PSQLException");
+    void behindPgBouncerTheApplicationKeepsItsIsolationLevel(@TempDir Path directory) throws Exception {
+        admin().execute("ALTER DATABASE postgres SET default_transaction_isolation = serializable");
+        applications.closeLater(() -> admin().execute("ALTER DATABASE postgres RESET default_transaction_isolation"));
+        dataSource.setJdbcUrl(
+                applications.closeLater(new PgBouncer(postgres, directory)).url());
+        try (var application = instance(List.of(StarterOnly.class), "raftqueue.outbox.poll-interval=1ms")) {
+            QueueTemplate queues = application.getBean(QueueTemplate.class);
+            Set<String> seen = new HashSet<>();
+            for (int i = 0; i < 100; i++) {
+                commit(() -> {
+                    seen.add(jdbc.queryForObject(settings(), String.class));
+                    queues.sendOnCommit("orders", "order");
+                });
+            }
+            assertThat(seen).containsExactly("serializable0");
+            awaitRelayed();
+            assertThat(payloads("orders")).hasSize(100);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UPDATE", "DELETE"})
+    void aMissingPrivilegeIsReportedAndRowsWaitForIt(String privilege) {
+        new OutboxTable(admin().getDataSource(), "raftqueue_outbox", Duration.ofMinutes(1)).prepare(true);
+        admin().execute("DROP ROLE IF EXISTS shop; CREATE ROLE shop LOGIN; GRANT ALL ON raftqueue_outbox TO shop;"
+                + " REVOKE " + privilege + " ON raftqueue_outbox FROM shop");
+        dataSource.setJdbcUrl(postgres.url().replace("user=test", "user=shop"));
+        String remedy = "GRANT SELECT, INSERT, UPDATE, DELETE ON raftqueue_outbox";
+
+        var application = instance(List.of(StarterOnly.class));
+        assertThat(warnings()).contains("permission denied", remedy);
+        assertThat(health(application)).startsWith("UP").contains(remedy);
+        QueueTemplate queues = application.getBean(QueueTemplate.class);
+        commit(() -> queues.sendOnCommit("orders", "waits"));
+        assertThat(health(application)).startsWith("DOWN").contains(remedy);
+        assertThat(health(instance(List.of(StarterOnly.class))))
+                .as("an instance that finds waiting rows")
+                .startsWith("DOWN");
+        assertThat(payloads("orders")).isEmpty();
+
+        admin().execute("GRANT " + privilege + " ON raftqueue_outbox TO shop");
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("waits");
+        await().untilAsserted(
+                        () -> assertThat(health(application)).startsWith("UP").doesNotContain(remedy));
+
+        admin().execute("REVOKE " + privilege + " ON raftqueue_outbox FROM shop");
+        commit(() -> queues.sendOnCommit("orders", "waits again"));
+        await().untilAsserted(
+                        () -> assertThat(health(application)).startsWith("DOWN").contains(remedy));
     }
 
     /** A search for a predecessor of each row would take minutes. */
     @Test
     void aClaimIsFastInALongBacklogOfFewGroups() {
-        var dataSource = new DriverManagerDataSource(postgres.url());
-        var jdbc = new JdbcTemplate(dataSource);
-        var table = new OutboxTable(dataSource, "raftqueue_outbox", Duration.ofMinutes(1));
+        OutboxTable table = table(Duration.ofMinutes(1));
         table.prepare(true);
         jdbc.update("INSERT INTO raftqueue_outbox (id, queue, order_key, content_type, payload, options)"
                 + " SELECT n, 'orders', n % 2, 'text/plain', 'x', '{}' FROM generate_series(1, 200000) n");
@@ -85,7 +121,7 @@ class PostgresOutboxTest extends OutboxTest {
 
     @Override
     String emptyDatabase() {
-        new JdbcTemplate(new DriverManagerDataSource(postgres.url())).execute("DROP TABLE IF EXISTS raftqueue_outbox");
+        admin().execute("DROP TABLE IF EXISTS raftqueue_outbox");
         return postgres.url();
     }
 }

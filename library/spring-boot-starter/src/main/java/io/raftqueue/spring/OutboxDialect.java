@@ -1,0 +1,123 @@
+package io.raftqueue.spring;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Collections;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.TransactionDefinition;
+
+/**
+ * What the outbox does differently on each database. Its connections are the application's, and a pooler such as
+ * PgBouncer gives a session to other clients after each transaction, so no setting may outlast one.
+ */
+interface OutboxDialect {
+    /** Returns null for a database that is not supported. Either of the two drivers may call MariaDB "MySQL". */
+    static @Nullable OutboxDialect of(String productName) {
+        return switch (productName) {
+            case "PostgreSQL" -> new Postgres();
+            case "H2" -> new H2();
+            case "MySQL", "MariaDB" -> new MySqlDialect();
+            default -> null;
+        };
+    }
+
+    /** The resource that creates the table. */
+    default String script() {
+        return "outbox.sql";
+    }
+
+    /**
+     * Whether the application starts without a table, and {@code sendOnCommit} refuses while the outbox has a problem.
+     * Otherwise the startup needs the table, and rows wait in it until the problem is corrected.
+     */
+    default boolean isOptional() {
+        return false;
+    }
+
+    /** The isolation level to request through JDBC, which sets it for the session. */
+    default int sessionIsolation() {
+        return TransactionDefinition.ISOLATION_DEFAULT;
+    }
+
+    /**
+     * Makes the transaction that begins on this connection READ COMMITTED, and limits how long the relay and the
+     * database wait for each other. Otherwise either waits for a peer that has frozen or lost power until TCP notices,
+     * which can take hours.
+     *
+     * @param undo is told how to restore each setting that the end of the transaction does not
+     */
+    void begin(Connection connection, Duration timeout, Undo undo) throws SQLException;
+
+    /** Returns the statement that deletes this many rows by their {@code seq}. */
+    default String delete(String table, int rows) {
+        return "DELETE FROM " + table + " WHERE seq IN (" + String.join(", ", Collections.nCopies(rows, "?")) + ")";
+    }
+
+    /** Returns what is stored in the column {@code order_key}. */
+    default String orderKey(String key) {
+        return key;
+    }
+
+    /** Returns what is stored in the column {@code options}. */
+    default String options(String json) {
+        return json;
+    }
+
+    /** Throws if the database would not take a row with this much content. */
+    default void checkSize(JdbcTemplate jdbc, String queue, long bytes) {}
+
+    /** Returns why the table would accept rows but not keep the guarantees, with the remedy, or null. */
+    default @Nullable String flawOf(JdbcTemplate jdbc, String table) {
+        return null;
+    }
+
+    /** Collects what must run on a connection after its transaction. */
+    interface Undo {
+        void add(Step step);
+    }
+
+    /** Restores one setting. */
+    interface Step {
+        void run(Connection connection) throws SQLException;
+    }
+
+    /** Sets the timeout of the driver's socket, and returns it in milliseconds. */
+    static int limitNetworkWait(Connection connection, Duration timeout, Undo undo) throws SQLException {
+        int millis = (int) Math.min(timeout.toMillis(), Integer.MAX_VALUE);
+        int previous = connection.getNetworkTimeout();
+        undo.add(pooled -> pooled.setNetworkTimeout(Runnable::run, previous)); // not every pool resets it
+        connection.setNetworkTimeout(Runnable::run, millis);
+        return millis;
+    }
+
+    static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    /** PostgreSQL has both settings for a single transaction. */
+    final class Postgres implements OutboxDialect {
+        @Override
+        public void begin(Connection connection, Duration timeout, Undo undo) throws SQLException {
+            int millis = limitNetworkWait(connection, timeout, undo);
+            connection.commit(); // a pool's test query may have begun a transaction, which fixes the level
+            execute(connection, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
+            execute(connection, "SET LOCAL idle_in_transaction_session_timeout = " + millis);
+        }
+    }
+
+    /** H2 has a level only for the session, which no pooler shares. Spring restores it. */
+    final class H2 implements OutboxDialect {
+        @Override
+        public int sessionIsolation() {
+            return TransactionDefinition.ISOLATION_READ_COMMITTED;
+        }
+
+        @Override
+        public void begin(Connection connection, Duration timeout, Undo undo) {}
+    }
+}

@@ -1,0 +1,47 @@
+package io.raftqueue.spring;
+
+import io.raftqueue.spring.MySqlServer.Product;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** MariaDB through its own driver. The overrides put a short selection into the gate. */
+class MariaDbOutboxTest extends MySqlFamilyOutboxTest {
+    MariaDbOutboxTest() {
+        super(Product.MARIADB, Product.MARIADB);
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aCommitSendsAtOnceAndARollbackSendsNothing() {
+        super.aCommitSendsAtOnceAndARollbackSendsNothing();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void threeRelaysKeepTheOrderOfEachGroupAndSendEachRowOnce() throws Exception {
+        super.threeRelaysKeepTheOrderOfEachGroupAndSendEachRowOnce();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aRelayAndTheApplicationNeverWaitForEachOther() {
+        super.aRelayAndTheApplicationNeverWaitForEachOther();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void aFrozenRelayLosesItsRows() {
+        super.aFrozenRelayLosesItsRows();
+    }
+
+    @Test
+    @Tag("gate")
+    @Override
+    void anApplicationStartsWithoutThePrivilegeToCreateTheTable() {
+        super.anApplicationStartsWithoutThePrivilegeToCreateTheTable();
+    }
+}

@@ -1,0 +1,123 @@
+package io.raftqueue.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.codec.EncodedPayload;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.springframework.dao.DataAccessException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.TransactionException;
+
+/** What the outbox must do on every database server, in addition to what it does on H2. */
+abstract class ServerOutboxTest extends OutboxTest {
+    static final EncodedPayload PAYLOAD = new EncodedPayload(new byte[] {'x'}, "text/plain");
+
+    /** Returns a statement that takes 20 s. */
+    abstract String sleep();
+
+    /** Returns a query for one text with the settings that the relay changes, as a transaction sees them. */
+    abstract String settings();
+
+    OutboxTable table(Duration idleTimeout) {
+        return new OutboxTable(dataSource, "raftqueue_outbox", idleTimeout);
+    }
+
+    @Test
+    void aFrozenRelayLosesItsRows() {
+        OutboxTable frozen = table(Duration.ofSeconds(2));
+        OutboxTable other = table(Duration.ofMinutes(1));
+        other.prepare(true);
+        other.insert("orders", PAYLOAD, NONE.key("A-1"));
+        var takenOver = new AtomicBoolean();
+        assertThatThrownBy(() -> frozen.inTransaction(() -> {
+                    assertThat(frozen.claim(1, Set.of())).hasSize(1);
+                    await().until(() ->
+                            other.inTransaction(() -> !other.claim(1, Set.of()).isEmpty()));
+                    takenOver.set(true);
+                    return true;
+                }))
+                .isInstanceOfAny(DataAccessException.class, TransactionException.class);
+        assertThat(takenOver).isTrue();
+    }
+
+    @Test
+    void aRelayDoesNotWaitForeverForASilentDatabase() {
+        var unpooled = new DriverManagerDataSource(dataSource.getJdbcUrl());
+        var table = new OutboxTable(unpooled, "raftqueue_outbox", Duration.ofSeconds(2));
+        var timedOut = new AtomicBoolean();
+        assertThatThrownBy(() -> table.inTransaction(() -> {
+                    assertThatThrownBy(() -> new JdbcTemplate(unpooled).execute(sleep()))
+                            .hasStackTraceContaining("SocketTimeoutException");
+                    timedOut.set(true);
+                    return true;
+                }))
+                .isInstanceOfAny(DataAccessException.class, TransactionException.class);
+        assertThat(timedOut).isTrue();
+    }
+
+    /** On one connection that no pool resets. */
+    @Test
+    void aRelayLeavesItsSessionAsItWas() throws SQLException {
+        try (Connection connection = new DriverManagerDataSource(dataSource.getJdbcUrl()).getConnection()) {
+            var single = new SingleConnectionDataSource(connection, true);
+            var session = new JdbcTemplate(single);
+            connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            connection.setAutoCommit(false);
+            String before = session.queryForObject(settings(), String.class);
+            var table = new OutboxTable(single, "raftqueue_outbox", Duration.ofMinutes(1));
+            table.prepare(true);
+            session.execute("SELECT seq FROM raftqueue_outbox"); // as a pool's test query may, it begins a transaction
+            table.inTransaction(() -> table.claim(1, Set.of()).isEmpty());
+            assertThatThrownBy(() -> table.inTransaction(() -> {
+                        throw new IllegalStateException("before any statement");
+                    }))
+                    .hasMessage("before any statement");
+            assertThat(session.queryForObject(settings(), String.class)).isEqualTo(before);
+            assertThat(connection.getNetworkTimeout()).isZero();
+        }
+    }
+
+    /** For a table of any size, because the size decides whether an optimizer prefers a scan. */
+    @Test
+    void aRelayAndTheApplicationNeverWaitForEachOther() {
+        OutboxTable table = table(Duration.ofSeconds(20));
+        table.prepare(true);
+        for (int size : List.of(1, 2, 7, 100, 1_000)) {
+            commit(() -> {
+                table.insert("open", PAYLOAD, NONE.key("before"));
+                elsewhere(() -> commit(() -> {
+                    for (int i = 0; i < size; i++) {
+                        table.insert("orders", PAYLOAD, NONE.key("k" + i));
+                    }
+                }));
+                table.insert("open", PAYLOAD, NONE.key("after"));
+                elsewhere(() -> table.inTransaction(() -> {
+                    List<OutboxRow> claimed = table.claim(1_000, Set.of());
+                    assertThat(claimed).hasSize(size);
+                    table.park(claimed.get(0), "parked");
+                    table.delete(claimed);
+                    elsewhere(() -> commit(() -> table.insert("open", PAYLOAD, NONE.key("meanwhile"))));
+                    return true;
+                }));
+            });
+            assertThat(rows("queue = 'orders'")).isZero();
+            assertThat(jdbc.update("DELETE FROM raftqueue_outbox")).isEqualTo(3);
+        }
+    }
+
+    /** Runs work outside this thread's transaction. */
+    static void elsewhere(Runnable work) {
+        CompletableFuture.runAsync(work, task -> new Thread(task).start()).join();
+    }
+}
