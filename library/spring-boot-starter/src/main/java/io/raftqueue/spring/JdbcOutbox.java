@@ -78,7 +78,7 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
                     ? String.valueOf(e.getMessage())
                     : "The outbox table " + table.name() + " could not be checked: "
                             + NestedExceptionUtils.getMostSpecificCause(e) + ". The check will be repeated.";
-            monitor.report(new OutboxMonitor.Problem(description, optional));
+            monitor.report(new OutboxMonitor.Problem(description, optional, false));
             if (!(e instanceof SetupException)) {
                 monitor.suspect();
             }
@@ -107,7 +107,7 @@ final class JdbcOutbox implements Outbox, InitializingBean, SmartInitializingSin
             throw new IllegalStateException(unsupported);
         }
         OutboxMonitor.Problem problem = monitor.problem();
-        if (problem != null && optional) {
+        if (problem != null && optional && !problem.passing()) {
             monitor.messageAffected();
             relay.wake(); // to check again
             throw new IllegalStateException(problem.description());

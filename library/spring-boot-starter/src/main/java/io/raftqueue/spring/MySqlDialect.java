@@ -38,18 +38,24 @@ final class MySqlDialect implements OutboxDialect {
         int millis = OutboxDialect.limitNetworkWait(connection, timeout, undo);
         connection.rollback(); // a pool's test query may have begun a transaction, which fixes the level
         try (Statement statement = connection.createStatement()) {
-            long previous;
-            try (ResultSet result = statement.executeQuery("SELECT @@SESSION.wait_timeout")) {
+            try (ResultSet result = statement.executeQuery("SELECT @@wait_timeout, @@sql_safe_updates")) {
                 result.next();
-                previous = result.getLong(1);
+                String restore = setSession(result.getLong(1), result.getLong(2));
+                undo.add(pooled -> OutboxDialect.execute(pooled, restore));
             }
-            // MySQL can limit an idle transaction only by limiting its session.
-            undo.add(pooled -> OutboxDialect.execute(pooled, "SET SESSION wait_timeout = " + previous));
-            statement.execute("SET SESSION wait_timeout = " + Math.max(1, millis / 1_000));
+            statement.execute(setSession(Math.max(1, millis / 1_000), 0));
             statement.execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             // That level is for the next transaction, which would be the application's if ours touched no table.
             statement.execute("START TRANSACTION");
         }
+    }
+
+    /**
+     * MySQL can limit an idle transaction only by limiting its session. The safe-updates mode takes the list of keys in
+     * {@link #delete} for a table scan, and refuses it.
+     */
+    private static String setSession(long idleSeconds, long safeUpdates) {
+        return "SET SESSION wait_timeout = " + idleSeconds + ", SESSION sql_safe_updates = " + safeUpdates;
     }
 
     /**

@@ -25,6 +25,7 @@ final class OutboxMonitor {
 
     private static final Set<String> DENIED_STATES = Set.of("42501", "90096"); // PostgreSQL, H2
     private static final Set<Integer> MYSQL_DENIED = Set.of(1044, 1142, 1143);
+    private static final Set<Integer> MYSQL_READ_ONLY = Set.of(1290, 1792, 1836);
     private static final int MYSQL_SYNTAX = 1064;
     private static final int MYSQL_STATEMENT_LOG = 1665;
 
@@ -34,8 +35,11 @@ final class OutboxMonitor {
     private volatile boolean suspect;
     private volatile long lastCheck = System.nanoTime();
 
-    /** @param description the cause and the remedy */
-    record Problem(String description, boolean stopsRelay) {}
+    /**
+     * @param description the cause and the remedy
+     * @param passing whether it ends by itself, so that the last check says nothing about the next message
+     */
+    record Problem(String description, boolean stopsRelay, boolean passing) {}
 
     OutboxMonitor(OutboxTable table) {
         this.table = table;
@@ -97,11 +101,11 @@ final class OutboxMonitor {
     private @Nullable Problem inspect() {
         boolean stopsRelay = true;
         try {
-            table.tryRelaying();
-            String flaw = table.flaw();
+            String flaw = table.flaw(); // first, so that a passing problem does not hide it
             if (flaw != null) {
-                return problem(flaw, true);
+                return problem(flaw, true, false);
             }
+            table.tryRelaying();
             stopsRelay = false;
             table.tryWriting();
             return null;
@@ -109,15 +113,17 @@ final class OutboxMonitor {
             throw e;
         } catch (DataAccessException e) {
             Throwable cause = e.getMostSpecificCause();
-            return problem(cause.getMessage() + ". " + remedy(cause), stopsRelay);
+            boolean readOnly = cause instanceof SQLException sql && MYSQL_READ_ONLY.contains(sql.getErrorCode());
+            return problem(cause.getMessage() + ". " + remedy(cause), stopsRelay, readOnly);
         }
     }
 
-    private Problem problem(String causeAndRemedy, boolean stopsRelay) {
+    private Problem problem(String causeAndRemedy, boolean stopsRelay, boolean passing) {
         return new Problem(
                 "The outbox table " + table.name() + " is not usable: " + causeAndRemedy
                         + " If the application does not use sendOnCommit, set raftqueue.outbox.enabled=false.",
-                stopsRelay);
+                stopsRelay,
+                passing);
     }
 
     private String remedy(Throwable cause) {

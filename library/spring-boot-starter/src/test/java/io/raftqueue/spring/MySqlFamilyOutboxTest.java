@@ -14,12 +14,14 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
@@ -56,6 +58,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
     String emptyDatabase() {
         server.admin()
                 .batchUpdate(
+                        "SET GLOBAL read_only = OFF",
                         "DROP TABLE IF EXISTS raftqueue_outbox, orders",
                         "DROP USER IF EXISTS " + USER,
                         "ALTER DATABASE test CHARACTER SET latin1 COLLATE latin1_swedish_ci",
@@ -71,7 +74,7 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
 
     @Override
     String settings() {
-        return "SELECT CONCAT(@@wait_timeout, "
+        return "SELECT CONCAT(@@wait_timeout, @@sql_safe_updates, "
                 + (product == Product.MARIADB ? "@@tx_isolation)" : "@@transaction_isolation)");
     }
 
@@ -140,6 +143,61 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
         await().until(() -> health(application).contains("MODIFY payload LONGBLOB"));
         jdbc.execute("ALTER TABLE raftqueue_outbox MODIFY payload LONGBLOB NOT NULL");
         assertRecovers(application);
+    }
+
+    /** As during a failover. */
+    @Test
+    void theFirstMessageIsAcceptedWhenTheServerIsWritableAgain() {
+        createTable();
+        connectWith("SELECT, INSERT, UPDATE, DELETE");
+        server.admin().execute("SET GLOBAL read_only = ON");
+        QueueTemplate queues = start();
+        assertThat(warnings()).contains("read-only");
+        server.admin().execute("SET GLOBAL read_only = OFF");
+        commit(() -> queues.sendOnCommit("orders", "accepted"));
+        await().until(() -> payloads("orders").equals(List.of("accepted")));
+    }
+
+    @Test
+    void rowsAreRelayedInSafeUpdatesMode() {
+        dataSource.setConnectionInitSql("SET sql_safe_updates = 1");
+        dataSource.setMaximumPoolSize(1);
+        QueueTemplate queues = start();
+        commit(() -> List.of("a", "b", "c").forEach(text -> queues.sendOnCommit("orders", text)));
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("a", "b", "c");
+        assertThat(jdbc.queryForObject("SELECT @@sql_safe_updates", Integer.class))
+                .isEqualTo(1);
+    }
+
+    /** MySQL keeps the lock of an undone insert as a lock on its gap, which is the end of the table. */
+    @Test
+    void aRollbackToASavepointLocksTheOutboxOnlyAsItLocksAnyTable() {
+        dataSource.setConnectionInitSql("SET innodb_lock_wait_timeout = 1");
+        createTable();
+        jdbc.execute("CREATE TABLE orders (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE = InnoDB");
+        OutboxTable table = table(Duration.ofMinutes(1));
+        for (Runnable insert : List.<Runnable>of(
+                () -> jdbc.execute("INSERT INTO orders VALUES ()"),
+                () -> table.insert("orders", PAYLOAD, NONE.key("A-1")))) {
+            Consumer<Boolean> undoAndInsertElsewhere = blocks -> transactions.executeWithoutResult(status -> {
+                insert.run();
+                Object savepoint = status.createSavepoint();
+                insert.run();
+                status.rollbackToSavepoint(savepoint);
+                if (blocks) {
+                    assertThatThrownBy(() -> elsewhere(insert))
+                            .hasCauseInstanceOf(DataAccessException.class)
+                            .hasMessageContaining("Lock wait timeout");
+                } else {
+                    elsewhere(insert);
+                }
+            });
+            transactions.setIsolationLevelName("ISOLATION_REPEATABLE_READ");
+            undoAndInsertElsewhere.accept(product == Product.MYSQL);
+            transactions.setIsolationLevelName("ISOLATION_READ_COMMITTED");
+            undoAndInsertElsewhere.accept(false);
+        }
     }
 
     @Test

@@ -431,8 +431,9 @@ class OutboxTest {
     void innerTransactionsDecideOnTheirOwnMessages() {
         QueueTemplate queues = start();
         commit(() -> {
+            // In this order, because on MySQL a rollback to a savepoint blocks the inserts of other transactions.
             for (int inner :
-                    List.of(TransactionDefinition.PROPAGATION_NESTED, TransactionDefinition.PROPAGATION_REQUIRES_NEW)) {
+                    List.of(TransactionDefinition.PROPAGATION_REQUIRES_NEW, TransactionDefinition.PROPAGATION_NESTED)) {
                 propagation(inner).executeWithoutResult(status -> queues.sendOnCommit("orders", "inner"));
                 propagation(inner).executeWithoutResult(status -> {
                     queues.sendOnCommit("orders", "rolled back");
