@@ -10,13 +10,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeapBudget {
     private static final HeapBudget OF_THIS_PROCESS =
-            new HeapBudget(MemoryLimits.ofThisProcess().heap(), RetainedHeap::bytes);
+            new HeapBudget(MemoryLimits.ofThisProcess().heap(), RetainedHeap::bytes, System::gc);
 
     /** G1 plans to stay below this share, and other collectors exceed it only after a full collection. */
     private static final int SHORT_PERCENT = 85;
 
     private final MemoryLimits limits;
     private final LongSupplier retained;
+    private final Runnable collector;
     private final @Nullable HeapBudget whole;
     private final AtomicLong used = new AtomicLong();
 
@@ -24,18 +25,20 @@ public final class HeapBudget {
      * @param heap the maximum heap size in bytes
      */
     public HeapBudget(long heap) {
-        this(heap, () -> 0);
+        this(heap, () -> 0, () -> {});
     }
 
     /**
      * @param heap the maximum heap size in bytes
      * @param retained measures the bytes that survive garbage collection, including those of the application
+     * @param collector requests a full garbage collection
      */
-    public HeapBudget(long heap, LongSupplier retained) {
-        this(heap, retained, null);
+    public HeapBudget(long heap, LongSupplier retained, Runnable collector) {
+        this(heap, retained, collector, null);
     }
 
-    private HeapBudget(long heap, LongSupplier retained, @Nullable HeapBudget whole) {
+    private HeapBudget(long heap, LongSupplier retained, Runnable collector, @Nullable HeapBudget whole) {
+        this.collector = collector;
         this.limits = new MemoryLimits(heap);
         this.retained = retained;
         this.whole = whole;
@@ -43,12 +46,17 @@ public final class HeapBudget {
 
     /** Returns a part of this budget for one node, which then behaves as if the heap had at most this size. */
     public HeapBudget limitedTo(long heap) {
-        return new HeapBudget(Math.min(heap, heap()), retained, this);
+        return new HeapBudget(Math.min(heap, heap()), retained, collector, this);
     }
 
     /** Whether the JVM's heap is nearly full after garbage collection, which the application may be the cause of. */
     public boolean isHeapShort() {
         return whole != null ? whole.isHeapShort() : retained.getAsLong() > heap() / 100 * SHORT_PERCENT;
+    }
+
+    /** Brings {@link #isHeapShort} up to date. It may pause the whole JVM. */
+    public void collectGarbage() {
+        collector.run();
     }
 
     public static HeapBudget ofThisProcess() {

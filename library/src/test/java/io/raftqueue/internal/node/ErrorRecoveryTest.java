@@ -17,6 +17,7 @@ import io.raftqueue.internal.httpclient.ServerAddresses;
 import io.raftqueue.internal.time.Clock;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -143,7 +144,7 @@ class ErrorRecoveryTest {
 
     @Test
     void waitingCallerFailsAndTheNextIsServed() throws Exception {
-        CompletableFuture<String> waiting = queue.pollAsync(ofSeconds(600));
+        CompletableFuture<String> waiting = queue.pollAsync(Duration.ofMinutes(10));
 
         recover();
 
@@ -164,7 +165,7 @@ class ErrorRecoveryTest {
             return new String(bytes, UTF_8);
         });
         queue.send("order");
-        CompletableFuture<String> taking = client.queue("orders", slow).pollAsync(ofSeconds(600));
+        CompletableFuture<String> taking = client.queue("orders", slow).pollAsync(Duration.ofMinutes(10));
         decoding.await();
 
         recover();

@@ -12,6 +12,7 @@ import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.time.ManualClock;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -187,7 +188,7 @@ class WorkerTimingTest {
     void closingANodeWaitsThreeSecondsForATakeInFlight() {
         queue.send("taken");
         replica.hold();
-        CompletableFuture<String> taken = queue.pollAsync(ofSeconds(600));
+        CompletableFuture<String> taken = queue.pollAsync(Duration.ofMinutes(10));
         await().until(() -> replica.heldCommands() == 1);
         Future<Boolean> closed = closeOnNewThread(node);
 
@@ -205,7 +206,7 @@ class WorkerTimingTest {
     @Test
     void failedPutBackIsRetriedAfter100Milliseconds() {
         queue.send("returned");
-        var taken = queue.pollAsync(1, ofSeconds(600)).join();
+        var taken = queue.pollAsync(1, Duration.ofMinutes(10)).join();
         replica.leaderless(true);
         CompletableFuture<Void> returned = taken.putBack();
 

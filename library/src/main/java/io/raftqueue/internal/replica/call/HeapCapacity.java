@@ -14,6 +14,8 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -48,11 +50,15 @@ public final class HeapCapacity implements AutoCloseable {
      */
     private static final long GAP_BYTES = 100;
 
+    /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
+    private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
     private final LimitedWarnings warnings = new LimitedWarnings(1, LOG::warn);
     private final MemoryLimits limits;
     private final LongSupplier nanoTime;
+    private final AtomicLong nextCollection;
     private final HeapShare state;
 
     private final HeapShare inFlight;
@@ -72,6 +78,7 @@ public final class HeapCapacity implements AutoCloseable {
 
     public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
+        this.nextCollection = new AtomicLong(nanoTime.getAsLong());
         this.limits = budget.limits();
         this.state = budget.share();
         this.inFlight = budget.share();
@@ -162,13 +169,23 @@ public final class HeapCapacity implements AutoCloseable {
                             + " known keys take half of this node's heap, including requests in flight; "
                             + "other sends, takes and leases still work; delete dead letters, shorten "
                             + "deduplicationWindow, or give all nodes more heap");
-        } else if (heapShort && addedBytes > 0 && !drains) {
+        } else if (heapShort && addedBytes > 0 && !drains && isHeapStillShort()) {
             return new OverloadedException("not stored: the heap of this JVM is nearly full after garbage collection;"
                     + " " + tracked + " tracked messages and " + keys + " known keys take " + (state.used() >> 20)
                     + " MiB of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
                     + " the application's own memory, or give it more heap");
         }
         return null;
+    }
+
+    /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */
+    private boolean isHeapStillShort() {
+        long now = nanoTime.getAsLong();
+        long due = nextCollection.get();
+        if (now - due >= 0 && nextCollection.compareAndSet(due, now + COLLECTION_INTERVAL_NANOS)) {
+            state.budget().collectGarbage();
+        }
+        return state.budget().isHeapShort();
     }
 
     /** Also logs the reason, because workers just keep waiting and see no exception. */

@@ -30,7 +30,9 @@ class HeapCapacityTest {
             new MessageBody(new byte[1], "text/plain", Map.of(ReservedHeaders.GROUP, "g"), 0, null);
 
     private long retainedHeap;
-    private HeapCapacity capacity = new HeapCapacity(new HeapBudget(600_000, () -> retainedHeap), () -> 0);
+    private long garbage;
+    private HeapCapacity capacity =
+            new HeapCapacity(new HeapBudget(600_000, () -> retainedHeap + garbage, () -> garbage = 0), () -> 0);
     private final QueueState state = new QueueState();
     private long serial;
     private long time;
@@ -67,6 +69,18 @@ class HeapCapacityTest {
 
         retainedHeap = 500_000;
         assertThat(isRejected(sendDelayed())).isFalse();
+    }
+
+    @Test
+    void memoryThatTheApplicationHasReleasedIsCollectedBeforeARejection() {
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        garbage = 520_000;
+        assertThat(isRejected(sendDelayed())).isFalse();
+
+        garbage = 520_000;
+        assertThat(isRejected(sendDelayed()))
+                .as("until the next collection is due")
+                .isTrue();
     }
 
     @Test

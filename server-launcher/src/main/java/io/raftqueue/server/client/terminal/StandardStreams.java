@@ -11,6 +11,7 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /** Finds out what stdin, stdout and stderr are connected to, which each system reveals in its own way. */
 final class StandardStreams {
@@ -71,7 +72,7 @@ final class StandardStreams {
     /** Returns UTF-8, except for a Windows console, which shows bytes in its code page. */
     static Charset stdoutCharset() {
         return Platform.CURRENT == Platform.WINDOWS && hasConsole()
-                ? System.console().charset()
+                ? Objects.requireNonNull(System.console()).charset()
                 : StandardCharsets.UTF_8;
     }
 
