@@ -219,7 +219,8 @@ class MySqlOutboxCrashTest {
         long newest;
         try (Connection connection = DriverManager.getConnection(server.url(Product.MARIADB, "test"))) {
             new JdbcTemplate(new SingleConnectionDataSource(connection, true)).execute("DO GET_LOCK('hold', 600)");
-            eventually(() -> count("information_schema.processlist WHERE user = 'held' AND state = 'User lock'") > 0);
+            // Not by user: during a trigger, the list can show its definer.
+            eventually(() -> count("information_schema.processlist WHERE state = 'User lock'") > 0);
             newest = jdbc.queryForObject("SELECT MAX(seq) FROM raftqueue_outbox", Long.class);
             fault.call();
         }
