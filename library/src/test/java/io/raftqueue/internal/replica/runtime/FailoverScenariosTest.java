@@ -287,25 +287,27 @@ class FailoverScenariosTest {
         }
     }
 
-    /** Otherwise calls would no longer time out. */
     @Test
-    void outOfMemoryOnDeadlineThreadStopsNode() {
+    void callsStillTimeOutAfterOutOfMemoryOnDeadlineThread() {
         try (var cluster = new ReplicasFixture(directory, 1)) {
             RunningReplica replica = cluster.replica(1);
+            var errors = new AtomicInteger(3);
+            var caller = new CompletableFuture<Void>() {
+                @Override
+                public boolean completeExceptionally(Throwable late) {
+                    if (errors.getAndDecrement() > 0) {
+                        throw new OutOfMemoryError("Java heap space");
+                    }
+                    return super.completeExceptionally(late);
+                }
+            };
             long now = System.nanoTime();
-            replica.core
-                    .calls()
-                    .admit(OpenCall.read(
-                            new CompletableFuture<Void>() {
-                                @Override
-                                public boolean completeExceptionally(Throwable late) {
-                                    throw new OutOfMemoryError("Java heap space");
-                                }
-                            },
-                            now,
-                            now));
-            await().until(() -> replica.status().failed());
-            assertThat(replica.status().notReady()).containsExactly("failed: Java heap space");
+            replica.core.calls().admit(OpenCall.read(caller, now, now));
+
+            await().until(caller::isDone);
+
+            assertThatThrownBy(caller::join).hasCauseInstanceOf(NoLeaderException.class);
+            assertThat(replica.status().failed()).isFalse();
         }
     }
 
