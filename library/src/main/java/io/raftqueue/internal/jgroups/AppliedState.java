@@ -1,8 +1,10 @@
 package io.raftqueue.internal.jgroups;
 
+import io.raftqueue.internal.log.EncodedState;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import org.jgroups.raft.StateMachine;
 
 /** The state for {@code RaftHandle.stateMachine()}. Read-only: a change here would reach no other node. */
@@ -15,9 +17,19 @@ record AppliedState(RaftChannel.Node node) implements StateMachine {
     /** Writes the length, then the state in the format of a snapshot. */
     @Override
     public void writeContentTo(DataOutput out) throws IOException {
-        byte[] state = node.state().join();
-        out.writeInt(state.length);
-        out.write(state);
+        EncodedState state = node.state().join();
+        out.writeInt(state.size());
+        try {
+            state.writeTo((bytes, count) -> {
+                try {
+                    out.write(bytes, 0, count);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.jgroups;
 
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.SegmentedLog;
-import io.raftqueue.internal.log.StoredSnapshot;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.UUID;
@@ -64,8 +64,7 @@ final class EngineLog implements Log {
 
     @Override
     public @Nullable ByteBuffer getSnapshot() {
-        StoredSnapshot snapshot = log.snapshot();
-        return snapshot == null ? null : ByteBuffer.wrap(snapshot.state().clone());
+        return log.readSnapshotState(EncodedState::toBuffer);
     }
 
     /** A copy, because the log keeps its newest entries in memory, and sends them from there. */

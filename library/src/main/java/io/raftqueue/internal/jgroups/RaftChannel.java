@@ -2,6 +2,7 @@ package io.raftqueue.internal.jgroups;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.net.PeerConnections;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +38,7 @@ public final class RaftChannel implements AutoCloseable {
         CompletableFuture<byte[]> append(byte[] batch);
 
         /** The applied state, in the format of a snapshot. */
-        CompletableFuture<byte[]> state();
+        CompletableFuture<EncodedState> state();
     }
 
     private final RaftProtocol raft;

@@ -8,7 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a backup sequentially and verifies its checksums, holding one frame in memory. The content must not be trusted
+ * Reads a backup sequentially and verifies its checksums, holding one frame of messages or one chunk of the
+ * state in memory. The content must not be trusted
  * until {@link #readAll} has returned.
  */
 public final class BackupReader {
@@ -21,7 +22,7 @@ public final class BackupReader {
      */
     public record Content(BackupOrigin origin, long index, long term, long messages, long bytes) {}
 
-    /** Receives each frame of the backup's snapshot after it has been verified. */
+    /** Receives the backup's snapshot: the first frame in chunks, and each later one after it has been verified. */
     interface Sink {
         void accept(byte[] frame) throws IOException;
     }
@@ -80,6 +81,8 @@ public final class BackupReader {
         BackupReader reader = new BackupReader(in, sink);
         try {
             return reader.read();
+        } catch (SnapshotFrameReader.DamagedFrameException damaged) {
+            throw reader.corruption("its checksum does not match");
         } catch (IllegalArgumentException | BufferUnderflowException malformed) {
             throw reader.corruption("its content is invalid (" + malformed.getMessage() + ")");
         }
@@ -104,9 +107,7 @@ public final class BackupReader {
             throw corruption("its snapshot has an unsupported format");
         }
         sink.accept(begin);
-        byte[] first = readFrame();
-        TransferredSnapshot snapshot = TransferFormat.snapshot(payload(first, TransferFormat.SNAPSHOT));
-        sink.accept(first);
+        TransferredSnapshot snapshot = readFirstFrame();
         long messages = readMessages(snapshot.messages());
         byte[] last = readFrame();
         if (ByteBuffer.wrap(payload(last, TransferFormat.END)).getLong() != messages) {
@@ -119,6 +120,19 @@ public final class BackupReader {
         }
         StoredSnapshot stored = snapshot.file().snapshot();
         return new Content(origin, stored.index(), stored.term(), messages, end);
+    }
+
+    private TransferredSnapshot readFirstFrame() throws IOException {
+        SnapshotFrameReader frame = new SnapshotFrameReader((bytes, from, count) -> {});
+        while (true) {
+            byte[] chunk = bytes(Math.min(frame.missing(), StateInFile.CHUNK_BYTES));
+            frame.read(chunk, 0, chunk.length);
+            sink.accept(chunk);
+            TransferredSnapshot snapshot = frame.snapshot();
+            if (snapshot != null) {
+                return snapshot;
+            }
+        }
     }
 
     private long readMessages(List<MessageRange> ranges) throws IOException {

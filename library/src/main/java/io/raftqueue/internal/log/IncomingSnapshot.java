@@ -2,6 +2,7 @@ package io.raftqueue.internal.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskFullException;
+import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Receives another member's {@link OutgoingSnapshot}, and replaces the whole log with it when it is complete. A crash
  * before {@link #install()} has returned leaves either the old state or the new one.
+ *
+ * <p>The state is written as it arrives to a temporary file, which becomes the snapshot file at the installation.
  *
  * <p>Bodies are written to compacted files as they arrive. These files have the snapshot's index, and are valid only
  * after it is published; after a crash before that, the next start removes them. Bodies that this log already has are
@@ -28,6 +31,9 @@ public final class IncomingSnapshot implements AutoCloseable {
      */
     private static final long MAX_LOCAL_COPY_BYTES = 32 << 20;
 
+    /** Names the temporary file. No snapshot has this index, so the node's own snapshots never use that name. */
+    private static final long TEMPORARY_INDEX = 0;
+
     private final LogComponents parts;
     private final Runnable beforeDiscardingOld;
     private final Consumer<StoredSnapshot> onInstalled;
@@ -35,14 +41,19 @@ public final class IncomingSnapshot implements AutoCloseable {
     @GuardedBy("this")
     private final List<String> written = new ArrayList<>();
 
+    /** The received bytes that are not yet processed. */
     @GuardedBy("this")
-    private byte[] pending = new byte[0];
+    private WireWriter pending = new WireWriter(0);
+
+    @GuardedBy("this")
+    private SnapshotFileWriter stateFile;
+
+    /** Null until the magic number has arrived. */
+    @GuardedBy("this")
+    private @Nullable SnapshotFrameReader firstFrame;
 
     @GuardedBy("this")
     private long offset;
-
-    @GuardedBy("this")
-    private boolean started;
 
     @GuardedBy("this")
     private long messages;
@@ -78,6 +89,7 @@ public final class IncomingSnapshot implements AutoCloseable {
         this.parts = parts;
         this.beforeDiscardingOld = beforeDiscardingOld;
         this.onInstalled = onInstalled;
+        this.stateFile = new SnapshotFileWriter(parts.disk, TEMPORARY_INDEX);
     }
 
     /** Returns the offset from which the sender must continue. */
@@ -96,12 +108,10 @@ public final class IncomingSnapshot implements AutoCloseable {
             diskWasFull = false;
             processFrames();
         }
-        if (closed || position != offset || complete || (diskWasFull && pending.length > MAX_PENDING_BYTES)) {
+        if (closed || position != offset || complete || (diskWasFull && pending.size() > MAX_PENDING_BYTES)) {
             return offset;
         }
-        byte[] joined = Arrays.copyOf(pending, pending.length + chunk.length);
-        System.arraycopy(chunk, 0, joined, pending.length, chunk.length);
-        pending = joined;
+        pending.putBytes(chunk);
         offset += chunk.length;
         processFrames();
         return offset;
@@ -109,33 +119,46 @@ public final class IncomingSnapshot implements AutoCloseable {
 
     @GuardedBy("this")
     private void processFrames() {
+        byte[] bytes = pending.backing();
         int used = 0;
         try {
-            if (!started && pending.length >= TransferFormat.MAGIC_BYTES) {
-                if (ByteBuffer.wrap(pending).getLong() != TransferFormat.MAGIC) {
+            SnapshotFrameReader first = firstFrame;
+            if (first == null) {
+                if (pending.size() < TransferFormat.MAGIC_BYTES) {
+                    return;
+                }
+                if (ByteBuffer.wrap(bytes).getLong() != TransferFormat.MAGIC) {
                     restart();
                     return;
                 }
-                started = true;
+                first = readerInto(stateFile);
+                firstFrame = first;
                 used = TransferFormat.MAGIC_BYTES;
             }
-            while (started && !complete && pending.length - used >= TransferFormat.FRAME_HEADER_BYTES) {
-                int length = ByteBuffer.wrap(pending).getInt(used + 1);
+            while (snapshot == null && used < pending.size()) {
+                used += first.read(bytes, used, pending.size() - used);
+                if (!onFirstFrameRead(first)) {
+                    restart();
+                    return;
+                }
+            }
+            while (!complete && pending.size() - used >= TransferFormat.FRAME_HEADER_BYTES) {
+                int length = ByteBuffer.wrap(bytes).getInt(used + 1);
                 int frameBytes = TransferFormat.FRAME_HEADER_BYTES + length + TransferFormat.FRAME_TRAILER_BYTES;
                 if (length < 0 || length > TransferFormat.MAX_FRAME_BYTES) {
                     restart();
                     return;
                 }
-                if (pending.length - used < frameBytes) {
+                if (pending.size() - used < frameBytes) {
                     break;
                 }
-                if (!processFrame(pending[used], used, length)) {
+                if (!processFrame(bytes, used, length)) {
                     restart();
                     return;
                 }
                 used += frameBytes;
             }
-            pending = Arrays.copyOfRange(pending, used, pending.length);
+            dropPending(used);
             used = 0;
             copyFromLocalLog();
         } catch (DiskFullException diskFull) {
@@ -146,23 +169,48 @@ public final class IncomingSnapshot implements AutoCloseable {
             restart();
             return;
         }
-        pending = Arrays.copyOfRange(pending, used, pending.length);
+        dropPending(used);
     }
 
     @GuardedBy("this")
-    private boolean processFrame(byte type, int position, int length) throws IOException {
-        int end = position + TransferFormat.FRAME_HEADER_BYTES + length;
-        if (ByteBuffer.wrap(pending).getInt(end) != Checksum.UNSALTED.of(pending, position, end - position)) {
+    private void dropPending(int count) {
+        if (count > 0) {
+            int rest = pending.size() - count;
+            pending = new WireWriter(rest).putBytes(pending.backing(), count, rest);
+        }
+    }
+
+    /** The state may use the disk reserve, because the snapshot may be what frees this member's disk. */
+    private SnapshotFrameReader readerInto(SnapshotFileWriter file) {
+        return new SnapshotFrameReader(
+                (bytes, from, count) -> parts.reserve.useFor(() -> file.append(bytes, from, count)));
+    }
+
+    /** Called after each piece of the first frame. Returns false if an fsync on a full disk has lost earlier ones. */
+    @GuardedBy("this")
+    private boolean onFirstFrameRead(SnapshotFrameReader first) throws IOException {
+        try {
+            stateFile.forceIfDue();
+        } catch (DiskFullException lost) {
             return false;
         }
-        byte[] payload = Arrays.copyOfRange(pending, position + TransferFormat.FRAME_HEADER_BYTES, end);
-        TransferredSnapshot known = snapshot;
-        if (type == TransferFormat.SNAPSHOT && known == null) {
-            TransferredSnapshot first = TransferFormat.snapshot(payload);
-            snapshot = first;
-            ranges = first.messages();
-            return true;
+        TransferredSnapshot arrived = first.snapshot();
+        if (arrived != null) {
+            snapshot = arrived;
+            ranges = arrived.messages();
         }
+        return true;
+    }
+
+    @GuardedBy("this")
+    private boolean processFrame(byte[] bytes, int position, int length) throws IOException {
+        int end = position + TransferFormat.FRAME_HEADER_BYTES + length;
+        if (ByteBuffer.wrap(bytes).getInt(end) != Checksum.UNSALTED.of(bytes, position, end - position)) {
+            return false;
+        }
+        byte type = bytes[position];
+        byte[] payload = Arrays.copyOfRange(bytes, position + TransferFormat.FRAME_HEADER_BYTES, end);
+        TransferredSnapshot known = snapshot;
         if (type == TransferFormat.MESSAGES && known != null) {
             int count = CompactedFile.messagesIn(payload);
             if (!isNext(payload, count)) {
@@ -220,15 +268,15 @@ public final class IncomingSnapshot implements AutoCloseable {
                 return;
             }
             byte[] frame = TransferFormat.frame(TransferFormat.MESSAGES, payload);
-            localLogDiffers = frame.length < pending.length
-                    || !Arrays.equals(pending, 0, pending.length, frame, 0, pending.length);
+            localLogDiffers = frame.length < pending.size()
+                    || !Arrays.equals(pending.backing(), 0, pending.size(), frame, 0, pending.size());
             if (!localLogDiffers) {
                 if (!add(known, payload, CompactedFile.messagesIn(payload))) {
                     restart();
                     return;
                 }
-                offset += frame.length - pending.length;
-                pending = new byte[0];
+                offset += frame.length - pending.size();
+                pending = new WireWriter(0);
                 copiedBytes += frame.length;
             }
         }
@@ -267,9 +315,10 @@ public final class IncomingSnapshot implements AutoCloseable {
     private void restart() {
         discard();
         localLogDiffers |= offset > 0; // the messages copied from the local log may have been wrong
-        pending = new byte[0];
+        pending = new WireWriter(0);
         offset = 0;
-        started = false;
+        stateFile = new SnapshotFileWriter(parts.disk, TEMPORARY_INDEX);
+        firstFrame = null;
         messages = 0;
         ranges = List.of();
         range = 0;
@@ -283,6 +332,7 @@ public final class IncomingSnapshot implements AutoCloseable {
      * is empty then.
      *
      * @return the snapshot to load into the state, or null if the log already holds all of it
+     * @throws NoSpaceException if the disk is full; the log is unchanged, and this transfer is closed
      */
     public synchronized @Nullable StoredSnapshot install() {
         TransferredSnapshot received = snapshot;
@@ -305,11 +355,13 @@ public final class IncomingSnapshot implements AutoCloseable {
                 written.add(writer.publish());
                 writer = null;
             }
-            parts.install(received, written, beforeDiscardingOld);
+            parts.install(received, stateFile, written, beforeDiscardingOld);
             closed = true;
-            onInstalled.accept(stored);
-            return stored;
+            StoredSnapshot installed = parts.snapshots.newest().snapshot();
+            onInstalled.accept(installed);
+            return installed;
         } catch (DiskFullException e) {
+            abandonOnFullDisk(e);
             throw new NoSpaceException(
                     "not enough disk space to install a snapshot in " + parts.disk.path() + " (" + e.getMessage() + ")",
                     e);
@@ -318,6 +370,17 @@ public final class IncomingSnapshot implements AutoCloseable {
         } finally {
             parts.writer.files.unlock();
             parts.snapshots.publishing.unlock();
+        }
+    }
+
+    /** A failed fsync may have lost received bytes, so the transfer must be repeated. It can then use the reserve. */
+    @GuardedBy("this")
+    private void abandonOnFullDisk(DiskFullException full) {
+        close();
+        try {
+            boolean unused = parts.reserve.release(full);
+        } catch (IOException e) {
+            throw parts.gate.fail("releasing the disk reserve", e);
         }
     }
 
@@ -333,6 +396,7 @@ public final class IncomingSnapshot implements AutoCloseable {
     @GuardedBy("this")
     private void discard() {
         try {
+            stateFile.close();
             if (writer != null) {
                 writer.close();
                 writer = null;

@@ -80,7 +80,7 @@ final class LogComponents {
         this.clock = ClockFile.open(disk, checksum);
         this.recoveredClock = clock.read();
         this.tail = new TailCache(options.tailCacheBytes());
-        SnapshotFile snapshot = SnapshotStore.find(disk, checksum);
+        SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
         RecoveredLog read = new RecoveredLog(this, snapshot);
         LogRecovery recovery = new LogRecovery(this, snapshot, read);
         recovery.run();
@@ -202,15 +202,17 @@ final class LogComponents {
      * snapshot is renamed; after a later crash, recovery completes the remaining steps. The caller also holds
      * {@link LogWriter#files}.
      *
+     * @param file has received the snapshot's state
      * @param beforeDiscardingOld runs when the new state is in effect and the old one is still readable
      */
     @GuardedBy("snapshots.publishing")
-    void install(TransferredSnapshot arrived, List<String> names, Runnable beforeDiscardingOld) throws IOException {
+    void install(TransferredSnapshot arrived, SnapshotFileWriter file, List<String> names, Runnable beforeDiscardingOld)
+            throws IOException {
         SnapshotFile received = arrived.file();
         Segment fresh = preallocation.take(0);
         boolean published = false;
         try {
-            publishInstalled(received, fresh);
+            publishInstalled(received, file, fresh);
             published = true;
         } finally {
             if (!published) {
@@ -251,19 +253,21 @@ final class LogComponents {
         preallocation.preallocateAsync();
     }
 
-    private void publishInstalled(SnapshotFile received, Segment fresh) throws IOException {
+    private void publishInstalled(SnapshotFile received, SnapshotFileWriter file, Segment fresh) throws IOException {
         disk.sync();
         if (received.snapshot().term() > state.term()) {
             state.save(received.snapshot().term(), null);
         }
         state.nextGeneration();
-        snapshots.put(new SnapshotFile(
-                received.snapshot(),
-                received.logStart(),
-                fresh.sequence,
-                received.runsFrom(),
-                received.queues(),
-                received.runs()));
+        snapshots.put(
+                new SnapshotFile(
+                        received.snapshot(),
+                        received.logStart(),
+                        fresh.sequence,
+                        received.runsFrom(),
+                        received.queues(),
+                        received.runs()),
+                file);
     }
 
     void close(@Nullable Throwable failure) {

@@ -148,13 +148,13 @@ public final class LogInspector {
     private static void describe(LogComponents parts, Consumer<String> out) {
         out.accept("term " + parts.state.term() + ", "
                 + (parts.state.vote() == null ? "no vote" : "voted for " + parts.state.vote()));
-        SnapshotFile snapshot = parts.snapshots.newestWithState();
+        SnapshotFile snapshot = parts.snapshots.newest();
         out.accept(
                 snapshot.snapshot().index() == 0
                         ? "no snapshot"
                         : "snapshot of entry " + snapshot.snapshot().index() + ", term "
                                 + snapshot.snapshot().term() + ", state of "
-                                + snapshot.snapshot().state().length + " bytes, "
+                                + snapshot.snapshot().state().size() + " bytes, "
                                 + snapshot.queues().stream()
                                         .mapToLong(q -> q.next() - q.head())
                                         .sum()

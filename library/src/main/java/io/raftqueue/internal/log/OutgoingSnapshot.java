@@ -7,14 +7,17 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The newest snapshot with the bodies of its messages, and with some messages that were taken before it, as one stream
- * of {@link TransferFormat}. It is read in chunks, from any offset; only one frame is in memory.
+ * of {@link TransferFormat}. It is read in chunks, from any offset; only one frame is in memory, and
+ * the state is read from the snapshot's file.
  *
- * <p>While it is open, its messages are not reclaimed: those that wait in the snapshot, and the taken ones that were
+ * <p>While it is open, that file is kept, even if a newer snapshot replaces it. Its messages are not reclaimed
+ * either: those that wait in the snapshot, and the taken ones that were
  * readable when the transfer began. Close it at the end of the transfer.
  */
 public final class OutgoingSnapshot implements AutoCloseable {
@@ -33,7 +36,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
     private final TreeMap<Long, FramePosition> framePositions = new TreeMap<>();
 
     @GuardedBy("this")
-    private @Nullable TransferredSnapshot transferred;
+    private TransferFormat.@Nullable Opening opening;
 
     @GuardedBy("this")
     private List<MessageRange> ranges = List.of();
@@ -48,8 +51,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
     private boolean last;
 
     private volatile List<MessageRange> pinnedMessages;
-    private volatile boolean closed;
+    private final AtomicBoolean closed = new AtomicBoolean();
 
+    /** @param file must be {@linkplain SnapshotStore#retain retained}; closing releases it */
     OutgoingSnapshot(
             LogComponents parts,
             Reclaimer reclaimer,
@@ -67,6 +71,12 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return pinnedMessages;
     }
 
+    /** Whether this transfer keeps the file of a replaced snapshot that is larger than a segment. */
+    boolean pinsLargeFile() {
+        return index() != parts.snapshots.newest().snapshot().index()
+                && file.stateInFile().size() > parts.options.segmentBytes();
+    }
+
     public long index() {
         return file.snapshot().index();
     }
@@ -79,20 +89,46 @@ public final class OutgoingSnapshot implements AutoCloseable {
      * Whether the transfer is closed, possibly because the disk is nearly full. The last read may then be incomplete.
      */
     boolean isClosed() {
-        return closed;
+        return closed.get();
     }
 
     /** Reads up to {@code maxBytes} starting at the offset. Returns an empty array at the end of the stream. */
     public synchronized byte[] read(long offset, int maxBytes) {
-        if (closed) {
+        // Retains the file once more, because another thread may close this transfer during the read.
+        if (isClosed() || !parts.snapshots.retain(index())) {
             return new byte[0];
         }
-        if (transferred == null) {
-            begin();
-        } else if (offset < frameStart) {
-            rewind(offset);
+        try {
+            TransferFormat.Opening begun = opening == null ? begin() : opening;
+            if (offset < frameStart) {
+                rewind(begun, offset);
+            }
+            WireWriter out = new WireWriter(Math.min(maxBytes, INITIAL_BUFFER_BYTES));
+            readUpToTail(begun.head(), offset, maxBytes, out);
+            readFrames(offset + out.size(), maxBytes, out);
+            return out.toByteArray();
+        } finally {
+            parts.snapshots.release(index());
         }
-        WireWriter out = new WireWriter(Math.min(maxBytes, INITIAL_BUFFER_BYTES));
+    }
+
+    /** Copies the requested bytes that belong to the head of the stream or to the state. */
+    private void readUpToTail(byte[] head, long offset, int maxBytes, WireWriter out) {
+        if (offset < head.length) {
+            out.putBytes(head, (int) offset, Math.min(head.length - (int) offset, maxBytes));
+        }
+        StateInFile state = file.stateInFile();
+        long from = offset + out.size() - head.length;
+        long count = Math.min(state.size() - from, maxBytes - out.size());
+        if (count > 0) {
+            int start = out.size();
+            out.skip((int) count);
+            state.read((int) from, ByteBuffer.wrap(out.backing(), start, (int) count));
+        }
+    }
+
+    @GuardedBy("this")
+    private void readFrames(long offset, int maxBytes, WireWriter out) {
         long at = offset;
         while (out.size() < maxBytes) {
             if (at < frameStart + frame.length) {
@@ -108,16 +144,19 @@ public final class OutgoingSnapshot implements AutoCloseable {
                         framePositions.get(frameStart), "a frame's end is the next one's beginning"));
             }
         }
-        return out.toByteArray();
     }
 
     @GuardedBy("this")
-    private void begin() {
+    private TransferFormat.Opening begin() {
+        // The receiver would notice damage too, but could only ask for the same bytes again.
+        file.stateInFile().verify();
         TransferredSnapshot started = pin(takenBefore.apply(file.snapshot()));
-        transferred = started;
+        TransferFormat.Opening begun = TransferFormat.opening(started);
         ranges = started.messages();
-        frame = firstFrame(started);
-        framePositions.put((long) frame.length, new FramePosition(0, firstIdOf(0), 0));
+        moveToTail(begun);
+        framePositions.put(frameStart + frame.length, new FramePosition(0, firstIdOf(0), 0));
+        opening = begun;
+        return begun;
     }
 
     /** Pins the messages under {@link SnapshotStore#publishing}, so that they stay readable until this transfer is closed. */
@@ -138,21 +177,19 @@ public final class OutgoingSnapshot implements AutoCloseable {
         return range < ranges.size() ? ranges.get(range).firstId() : 0;
     }
 
-    private static byte[] firstFrame(TransferredSnapshot transferred) {
-        byte[] first = TransferFormat.snapshotFrame(transferred);
-        return ByteBuffer.allocate(TransferFormat.MAGIC_BYTES + first.length)
-                .putLong(TransferFormat.MAGIC)
-                .put(first)
-                .array();
+    /** Makes the part of the first frame that follows the state the current frame. */
+    @GuardedBy("this")
+    private void moveToTail(TransferFormat.Opening begun) {
+        frame = begun.tail();
+        frameStart = (long) begun.head().length + file.stateInFile().size();
+        last = false;
     }
 
     @GuardedBy("this")
-    private void rewind(long offset) {
+    private void rewind(TransferFormat.Opening begun, long offset) {
         var position = framePositions.floorEntry(offset);
         if (position == null) {
-            frame = firstFrame(Objects.requireNonNull(transferred, "the transfer has started"));
-            frameStart = 0;
-            last = false;
+            moveToTail(begun);
         } else {
             frameStart = position.getKey();
             buildFrame(position.getValue());
@@ -173,7 +210,7 @@ public final class OutgoingSnapshot implements AutoCloseable {
         MessageRange range = ranges.get(position.range());
         byte[] record = parts.bodies.record(
                 new MessageRange(range.queueUid(), position.nextId(), range.end() - position.nextId()));
-        if (record == null && closed) {
+        if (record == null && isClosed()) {
             frame = new byte[0];
             last = true;
             return;
@@ -195,9 +232,9 @@ public final class OutgoingSnapshot implements AutoCloseable {
 
     @Override
     public void close() {
-        if (!closed) {
-            closed = true;
+        if (closed.compareAndSet(false, true)) {
             reclaimer.unregister(this);
+            parts.snapshots.release(index());
         }
     }
 }

@@ -109,11 +109,12 @@ final class Reclaimer {
         }
     }
 
-    /** On a nearly full disk, aborts transfers that pin messages which have since been taken. They will restart. */
+    /** On a nearly full disk, aborts transfers that pin taken messages or a replaced snapshot. They will restart. */
     private void abortPinningTransfers() throws IOException {
         if (!transfers.isEmpty() && freeSpace() <= 0) {
             for (OutgoingSnapshot transfer : transfers) {
-                if (transfer.pinnedMessages().stream().anyMatch(parts.messages::isPinned)) {
+                if (transfer.pinsLargeFile()
+                        || transfer.pinnedMessages().stream().anyMatch(parts.messages::isPinned)) {
                     transfer.close();
                 }
             }

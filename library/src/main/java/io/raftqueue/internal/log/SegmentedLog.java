@@ -268,12 +268,41 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
         return parts.bodies.cachedBody(queueUid, id);
     }
 
+    /** Returns the newest snapshot, or null. Its state is readable only until the next one is published. */
     public @Nullable StoredSnapshot snapshot() {
         return snapshotIndex() == 0 ? null : newestSnapshot().snapshot();
     }
 
+    /** Returns the size of the newest snapshot's encoded state, or 0 if there is none. Cheap and thread-safe. */
+    public int snapshotStateBytes() {
+        return parts.snapshots.newest().snapshot().state().size();
+    }
+
+    /** Reads the newest snapshot's state while other threads may publish. Returns null if there is no snapshot. */
+    public <T> @Nullable T readSnapshotState(Function<EncodedState, T> reader) {
+        SnapshotFile newest = retainNewestSnapshot();
+        if (newest == null) {
+            return null;
+        }
+        try {
+            return reader.apply(newest.snapshot().state());
+        } finally {
+            parts.snapshots.release(newest.snapshot().index());
+        }
+    }
+
+    private @Nullable SnapshotFile retainNewestSnapshot() {
+        while (snapshotIndex() > 0) {
+            SnapshotFile newest = newestSnapshot();
+            if (parts.snapshots.retain(newest.snapshot().index())) {
+                return newest;
+            }
+        }
+        return null;
+    }
+
     private SnapshotFile newestSnapshot() {
-        SnapshotFile newest = parts.snapshots.newestWithState();
+        SnapshotFile newest = parts.snapshots.newest();
         byte[] members = newest.snapshot().configuration();
         byte[] rewritten = cluster == null ? members : InternalEntryCodec.withClusterId(cluster, members);
         return rewritten == members ? newest : newest.withConfiguration(rewritten);
@@ -289,7 +318,10 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
 
     /**
      * Writes the snapshot to disk, atomically. A draft that is older than the newest snapshot is ignored. Its entries
-     * are fsynced first, because a log that ends before its snapshot counts as corrupt.
+     * are fsynced first, because a log that ends before its snapshot counts as corrupt. The state is
+     * produced on the calling thread.
+     *
+     * @throws NoSpaceException if the snapshot is too large for the disk or its format; the previous one remains
      */
     public void publish(SnapshotDraft draft) {
         if (writer.durable() < draft.snapshot().index()) {
@@ -351,8 +383,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     public @Nullable OutgoingSnapshot openSnapshotSource(Function<StoredSnapshot, List<MessageRange>> taken) {
         gate.check();
         while (true) {
-            SnapshotFile newest = newestSnapshot();
-            if (newest.snapshot().index() == 0) {
+            SnapshotFile newest = retainNewestSnapshot();
+            if (newest == null) {
                 return null;
             }
             OutgoingSnapshot source = new OutgoingSnapshot(parts, reclaimer, newest, taken);

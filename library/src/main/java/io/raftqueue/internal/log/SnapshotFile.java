@@ -8,12 +8,11 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot file, {@code snapshot-<index>.snap}. It is written under a temporary name, fsynced and renamed, and then
- * the directory is fsynced.
+ * A snapshot file, {@code snapshot-<index>.snap}. {@link SnapshotFileWriter} writes it under a temporary name, fsyncs
+ * and renames it, and then the directory is fsynced. The state stays in the file; this record holds the other fields.
  *
  * <pre>
  *  0  i64  "RQSNAP", 0, version 1
@@ -37,11 +36,12 @@ record SnapshotFile(
     private static final long MAGIC = 0x5251534E41500001L;
     private static final String PREFIX = "snapshot-";
     private static final String SUFFIX = ".snap";
-    private static final int MAX_FILE_BYTES = 1 << 30;
     /** The largest index in a file name: see {@link #indexOf}. */
     private static final long MAX_INDEX = 999_999_999_999_999_999L;
 
     private static final int STATE_OFFSET = 64;
+    /** The number of bytes before those of the state. */
+    static final int HEAD_BYTES = STATE_OFFSET + Integer.BYTES;
 
     /** The waiting messages of one queue: {@code head <= id < next}. */
     record LiveQueue(long uid, long head, long next) {}
@@ -49,8 +49,8 @@ record SnapshotFile(
     /** A field with an invalid value, and its offset in the file. */
     record InvalidField(long offset, String description) {}
 
-    static final SnapshotFile NONE =
-            new SnapshotFile(new StoredSnapshot(0, 0, 0, new byte[0], new byte[0]), 0, 0, 1, List.of(), new byte[1]);
+    static final SnapshotFile NONE = new SnapshotFile(
+            new StoredSnapshot(0, 0, 0, EncodedState.of(new byte[0]), new byte[0]), 0, 0, 1, List.of(), new byte[1]);
 
     static String fileName(long index) {
         String digits = Long.toString(index);
@@ -70,36 +70,24 @@ record SnapshotFile(
         return digits.matches("[0-9]{12,18}") ? Long.parseLong(digits) : -1;
     }
 
-    /** Encodes the file as chunks, to avoid copying the state, which may be a large part of the heap. */
-    List<byte[]> encode(Checksum checksum) {
-        int stateBytes = snapshot.state().length;
-        WireWriter head = new WireWriter(STATE_OFFSET + Integer.BYTES);
-        head.putLong(MAGIC).putLong(0);
+    /** Encodes the fields before the bytes of the state. */
+    byte[] encodeHead(int stateBytes, int tailBytes) {
+        WireWriter head = new WireWriter(HEAD_BYTES);
+        head.putLong(MAGIC).putLong((long) HEAD_BYTES + stateBytes + tailBytes);
         head.putLong(snapshot.index()).putLong(snapshot.term()).putLong(snapshot.clusterTime());
         head.putLong(logStart).putLong(firstSegment).putLong(runsFrom);
-        head.putInt(stateBytes);
+        return head.putInt(stateBytes).toByteArray();
+    }
+
+    /** Encodes the fields after the state, with zeros in place of the checksum. */
+    byte[] encodeTail() {
         WireWriter tail = new WireWriter(256 + runs.length);
-        writeRest(tail);
-        tail.putBytes(runs).putInt(0);
-        List<byte[]> chunks = List.of(head.toByteArray(), snapshot.state(), tail.toByteArray());
-        byte[] last = chunks.get(2);
-        long length = (long) head.size() + stateBytes + last.length;
-        ByteBuffer.wrap(chunks.get(0)).putLong(8, length);
-        CRC32C crc = checksum.start();
-        crc.update(chunks.get(0));
-        crc.update(chunks.get(1));
-        crc.update(last, 0, last.length - Integer.BYTES);
-        ByteBuffer.wrap(last).putInt(last.length - Integer.BYTES, (int) crc.getValue());
-        return chunks;
+        writeMembersAndQueues(tail);
+        return tail.putBytes(runs).putInt(0).toByteArray();
     }
 
-    /** Writes the state, the configuration and the queues in the layout shared with transfers. */
-    void writeContent(WireWriter out) {
-        out.putInt(snapshot.state().length).putBytes(snapshot.state());
-        writeRest(out);
-    }
-
-    private void writeRest(WireWriter out) {
+    /** Writes the configuration and the queues in the layout shared with transfers. */
+    void writeMembersAndQueues(WireWriter out) {
         out.putInt(snapshot.configuration().length).putBytes(snapshot.configuration());
         out.putInt(queues.size());
         for (LiveQueue queue : queues) {
@@ -114,56 +102,41 @@ record SnapshotFile(
         return new SnapshotFile(copy, logStart, firstSegment, runsFrom, queues, runs);
     }
 
-    /** Returns a copy without the state, which may be large. */
-    SnapshotFile withoutState() {
-        return new SnapshotFile(
-                new StoredSnapshot(
-                        snapshot.index(),
-                        snapshot.term(),
-                        snapshot.clusterTime(),
-                        new byte[0],
-                        snapshot.configuration()),
-                logStart,
-                firstSegment,
-                runsFrom,
-                queues,
-                runs);
+    SnapshotFile withState(EncodedState state) {
+        var copy = new StoredSnapshot(
+                snapshot.index(), snapshot.term(), snapshot.clusterTime(), state, snapshot.configuration());
+        return new SnapshotFile(copy, logStart, firstSegment, runsFrom, queues, runs);
     }
 
-    static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum) throws IOException {
-        ByteBuffer head = ByteBuffer.allocate(STATE_OFFSET + Integer.BYTES);
-        byte[] state = new byte[0];
-        ByteBuffer rest = ByteBuffer.allocate(0);
-        boolean intact = false;
-        try (DiskFile file = disk.open(name)) {
-            long length = file.size();
-            if (length > MAX_FILE_BYTES) {
-                throw corruption(disk, name, "it is " + length + " bytes long", null);
-            }
-            file.readFully(head.limit((int) Math.min(length, head.capacity())), 0);
-            if (length >= 8 && head.getLong(0) >>> 8 == MAGIC >>> 8 && head.getLong(0) > MAGIC) {
-                throw new WrongDirectoryException(disk.path() + "/" + name + " has format " + (head.getLong(0) & 0xFF)
-                        + ", this release reads up to 1: start the release that wrote it, or a newer one");
-            }
-            long remaining = length - head.capacity() - Integer.BYTES;
-            if (length >= 80 && head.getLong(0) == MAGIC && head.getLong(8) == length) {
-                int stateBytes = head.getInt(STATE_OFFSET);
-                if (stateBytes >= 0
-                        && stateBytes <= remaining) { // read separately to avoid copying it, as it may be large
-                    state = new byte[stateBytes];
-                    file.readFully(ByteBuffer.wrap(state), head.capacity());
-                    rest = ByteBuffer.allocate((int) (length - head.capacity() - stateBytes));
-                    file.readFully(rest, (long) head.capacity() + stateBytes);
-                    intact = checksumMatches(checksum, head.array(), state, rest);
-                }
-            }
-        }
-        if (!intact) {
-            throw corruption(disk, name, "its checksum does not match", null);
-        }
+    /** Returns the state of a snapshot that was read or published. */
+    StateInFile stateInFile() {
+        return (StateInFile) snapshot.state();
+    }
+
+    /**
+     * Verifies the whole file and reads all but the state.
+     *
+     * @param gate is failed if the state cannot be read later
+     */
+    static SnapshotFile read(DiskDirectory disk, String name, Checksum checksum, FailureGate gate) throws IOException {
         SnapshotFile found;
-        try {
-            found = decode(head.position(16), state, rest.flip().limit(rest.capacity() - Integer.BYTES));
+        try (DiskFile file = disk.open(name)) {
+            ByteBuffer head = readHead(disk, name, file);
+            int stateBytes = head.getInt(STATE_OFFSET);
+            long tailStart = (long) HEAD_BYTES + stateBytes;
+            int tailBytes = (int) (head.getLong(8) - tailStart - Integer.BYTES);
+            // The tail is loaded only after the check: by a damaged length, it might include most of the state.
+            int stateCrc = StateInFile.scan(file, HEAD_BYTES, stateBytes, (bytes, count) -> {});
+            int tailCrc = StateInFile.scan(file, tailStart, tailBytes, (bytes, count) -> {});
+            int upToTail = Checksum.concat(checksum.of(head.array(), 0, HEAD_BYTES), stateCrc, stateBytes);
+            ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
+            file.readFully(stored, tailStart + tailBytes);
+            if (stored.getInt(0) != Checksum.concat(upToTail, tailCrc, tailBytes)) {
+                throw corruption(disk, name, "its checksum does not match", null);
+            }
+            ByteBuffer tail = ByteBuffer.allocate(tailBytes);
+            file.readFully(tail, tailStart);
+            found = decode(head.position(16), new StateInFile(disk, gate, name, stateBytes, stateCrc), tail.flip());
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw corruption(disk, name, "its content does not fit its checksum", e);
         }
@@ -177,13 +150,23 @@ record SnapshotFile(
         return found;
     }
 
-    private static boolean checksumMatches(Checksum checksum, byte[] head, byte[] state, ByteBuffer rest) {
-        int end = rest.capacity() - Integer.BYTES;
-        CRC32C crc = checksum.start();
-        crc.update(head);
-        crc.update(state);
-        crc.update(rest.slice(0, end));
-        return rest.getInt(end) == (int) crc.getValue();
+    /** Reads the fields before the state, and checks that their lengths fit the file. */
+    private static ByteBuffer readHead(DiskDirectory disk, String name, DiskFile file) throws IOException {
+        long length = file.size();
+        ByteBuffer head = ByteBuffer.allocate((int) Math.min(length, HEAD_BYTES));
+        file.readFully(head, 0);
+        if (length >= 8 && head.getLong(0) >>> 8 == MAGIC >>> 8 && head.getLong(0) > MAGIC) {
+            throw new WrongDirectoryException(disk.path() + "/" + name + " has format " + (head.getLong(0) & 0xFF)
+                    + ", this release reads up to 1: start the release that wrote it, or a newer one");
+        }
+        if (length >= 80 && head.getLong(0) == MAGIC && head.getLong(8) == length) {
+            int stateBytes = head.getInt(STATE_OFFSET);
+            long tailBytes = length - HEAD_BYTES - stateBytes;
+            if (stateBytes >= 0 && tailBytes >= Integer.BYTES && tailBytes <= Integer.MAX_VALUE) {
+                return head;
+            }
+        }
+        throw corruption(disk, name, "its checksum does not match", null);
     }
 
     /** Returns the first invalid value, or null if there is none. The runs are checked when they are restored. */
@@ -212,7 +195,7 @@ record SnapshotFile(
     }
 
     private @Nullable InvalidField findInvalidQueue() {
-        long at = STATE_OFFSET + 12L + snapshot.state().length + snapshot.configuration().length;
+        long at = STATE_OFFSET + 12L + snapshot.state().size() + snapshot.configuration().length;
         long waiting = 0;
         for (int i = 0; i < queues.size(); i++) {
             LiveQueue queue = queues.get(i);
@@ -227,7 +210,7 @@ record SnapshotFile(
         return null;
     }
 
-    private static SnapshotFile decode(ByteBuffer head, byte[] state, ByteBuffer in) {
+    private static SnapshotFile decode(ByteBuffer head, EncodedState state, ByteBuffer in) {
         long index = head.getLong();
         long term = head.getLong();
         long time = head.getLong();

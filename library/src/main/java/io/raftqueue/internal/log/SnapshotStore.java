@@ -1,14 +1,16 @@
 package io.raftqueue.internal.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.DiskFullException;
 import io.raftqueue.internal.wire.WireWriter;
 import java.io.IOException;
-import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -21,19 +23,19 @@ final class SnapshotStore {
     /** The lock to publish, install, copy or delete files. */
     final ReentrantLock publishing = new ReentrantLock();
 
-    /** The newest snapshot without its state. */
     private volatile SnapshotFile newest;
-    /** The newest snapshot with its state, until memory runs low. */
-    private volatile SoftReference<SnapshotFile> newestWithState;
+
+    /** The number of readers of each snapshot file, by index. A replaced file is deleted after its last reader. */
+    @GuardedBy("this")
+    private final Map<Long, Integer> readers = new HashMap<>();
 
     SnapshotStore(LogComponents parts, SnapshotFile newest) {
         this.parts = parts;
-        this.newest = newest.withoutState();
-        this.newestWithState = new SoftReference<>(newest);
+        this.newest = newest;
     }
 
     /** Returns the newest published snapshot, or {@link SnapshotFile#NONE}. */
-    static SnapshotFile find(DiskDirectory disk, Checksum checksum) throws IOException {
+    static SnapshotFile find(DiskDirectory disk, Checksum checksum, FailureGate gate) throws IOException {
         String newest = null;
         long highest = -1;
         for (String name : disk.list()) {
@@ -43,33 +45,44 @@ final class SnapshotStore {
                 highest = index;
             }
         }
-        return newest == null ? SnapshotFile.NONE : SnapshotFile.read(disk, newest, checksum);
+        return newest == null ? SnapshotFile.NONE : SnapshotFile.read(disk, newest, checksum, gate);
     }
 
-    /** Returns the newest snapshot with an empty state. */
+    /** Returns the newest snapshot. Its state is readable until it is replaced, or while it is retained. */
     SnapshotFile newest() {
         return newest;
     }
 
-    /** Returns the newest snapshot with its state, reading the file if the state is no longer cached. */
-    @SuppressWarnings("ReferenceEquality") // whether a newer one was published meanwhile
-    SnapshotFile newestWithState() {
-        while (true) {
-            SnapshotFile cached = newestWithState.get();
-            SnapshotFile current = newest;
-            long index = current.snapshot().index();
-            if (cached != null || index == 0) {
-                return cached == null ? current : cached;
-            }
-            try {
-                SnapshotFile read = SnapshotFile.read(parts.disk, SnapshotFile.fileName(index), parts.checksum);
-                return read;
-            } catch (IOException e) {
-                if (newest.snapshot().index() == index) { // else it was deleted, because there is a newer one
-                    throw parts.gate.fail("reading the snapshot of entry " + index, e);
-                }
+    /** Keeps the file of a snapshot until {@link #release}. Returns false if it is already gone. */
+    synchronized boolean retain(long index) {
+        if (!isNeeded(index)) {
+            return false;
+        }
+        readers.merge(index, 1, Integer::sum);
+        return true;
+    }
+
+    void release(long index) {
+        synchronized (this) {
+            readers.computeIfPresent(index, (unused, count) -> count == 1 ? null : count - 1);
+            if (isNeeded(index)) {
+                return;
             }
         }
+        try {
+            if (!parts.gate.isClosed() && parts.gate.cause() == null) { // otherwise the next start deletes it
+                parts.disk.delete(SnapshotFile.fileName(index));
+            }
+        } catch (DiskFullException full) {
+            // Windows needs space to mark a file that another program has open. The next start deletes it.
+        } catch (IOException e) {
+            throw parts.gate.fail("deleting the snapshot of entry " + index, e);
+        }
+    }
+
+    @GuardedBy("this")
+    private boolean isNeeded(long index) {
+        return index == newest.snapshot().index() || readers.containsKey(index);
     }
 
     void publish(SnapshotDraft draft) {
@@ -88,13 +101,19 @@ final class SnapshotStore {
             long runsFrom = summarize(index);
             WireWriter runs = new WireWriter(1024);
             parts.messages.writeRuns(runs, runsFrom, index);
-            put(new SnapshotFile(
+            SnapshotFile fields = new SnapshotFile(
                     draft.snapshot(),
                     newest.logStart(),
                     newest.firstSegment(),
                     runsFrom,
                     draft.live(),
-                    runs.toByteArray()));
+                    runs.toByteArray());
+            parts.reserve.useFor(() -> {
+                try (SnapshotFileWriter file = new SnapshotFileWriter(parts.disk, index)) {
+                    file.write(draft.snapshot().state());
+                    put(fields, file);
+                }
+            });
             parts.messages.onSnapshotPublished(draft);
         } catch (DiskFullException e) {
             throw new NoSpaceException(
@@ -121,7 +140,7 @@ final class SnapshotStore {
                         parts.internal,
                         parts.checksum,
                         out -> parts.messages.writeRuns(out, segment.firstIndex(), segment.lastIndex()));
-                writeDurably(SegmentSummary.fileName(segment), List.of(summary));
+                writeDurably(SegmentSummary.fileName(segment), summary);
                 written.add(segment);
             }
             runsFrom = segment.lastIndex() + 1;
@@ -136,21 +155,28 @@ final class SnapshotStore {
     /**
      * Publishes a snapshot in place of the newest. If the disk is full, the previous one stays valid. After the rename
      * any error is fatal, because it is unknown which of the two a restart would find.
+     *
+     * @param file has received the whole state
      */
-    void put(SnapshotFile file) throws IOException {
-        String old = SnapshotFile.fileName(newest.snapshot().index());
-        writeDurably(SnapshotFile.fileName(file.snapshot().index()), file.encode(parts.checksum));
+    void put(SnapshotFile fields, SnapshotFileWriter file) throws IOException {
+        long old = newest.snapshot().index();
+        SnapshotFile published = file.publish(fields, parts.checksum, parts.gate);
         try {
             parts.disk.sync();
-            newestWithState = new SoftReference<>(file);
-            newest = file.withoutState();
-            parts.disk.delete(old);
+            boolean beingRead;
+            synchronized (this) {
+                newest = published;
+                beingRead = isNeeded(old);
+            }
+            if (!beingRead) {
+                parts.disk.delete(SnapshotFile.fileName(old));
+            }
         } catch (DiskFullException e) {
             throw new IOException("the snapshot was renamed, but " + e.getMessage(), e);
         }
     }
 
-    private void writeDurably(String name, List<byte[]> bytes) throws IOException {
+    private void writeDurably(String name, byte[] bytes) throws IOException {
         String temporary = name + DataDirectory.TEMPORARY;
         try {
             writeTemporary(temporary, bytes);
@@ -164,16 +190,11 @@ final class SnapshotStore {
         parts.disk.rename(temporary, name);
     }
 
-    private void writeTemporary(String temporary, List<byte[]> chunks) throws IOException {
-        SegmentPreallocator.requireFreeSpace(
-                parts.disk, chunks.stream().mapToLong(chunk -> chunk.length).sum());
+    private void writeTemporary(String temporary, byte[] bytes) throws IOException {
+        SegmentPreallocator.requireFreeSpace(parts.disk, bytes.length);
         parts.disk.delete(temporary);
         try (DiskFile file = parts.disk.create(temporary)) {
-            long at = 0;
-            for (byte[] chunk : chunks) {
-                file.writeFully(ByteBuffer.wrap(chunk), at);
-                at += chunk.length;
-            }
+            file.writeFully(ByteBuffer.wrap(bytes), 0);
             file.force();
         }
     }

@@ -10,4 +10,4 @@ package io.raftqueue.internal.log;
  * @param configuration the encoded members at the index
  */
 @SuppressWarnings("ArrayRecordComponent")
-public record StoredSnapshot(long index, long term, long clusterTime, byte[] state, byte[] configuration) {}
+public record StoredSnapshot(long index, long term, long clusterTime, EncodedState state, byte[] configuration) {}

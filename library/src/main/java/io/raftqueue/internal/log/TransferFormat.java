@@ -34,7 +34,17 @@ final class TransferFormat {
     static final byte SNAPSHOT = 1;
     static final byte MESSAGES = 2;
     static final byte END = 3;
+    /** The limit of the frames that are held in memory: all but the first. */
     static final int MAX_FRAME_BYTES = RecordFormat.MAX_PAYLOAD_BYTES;
+    /** The bytes of the first frame before those of the state. */
+    static final int SNAPSHOT_HEAD_BYTES = FRAME_HEADER_BYTES + 3 * Long.BYTES + Integer.BYTES;
+    /** The limit of the first frame's payload after the state, which is held in memory. */
+    static final int MAX_TAIL_BYTES = 32 << 20;
+    /** Leaves a quarter of the tail to the configuration and the taken messages. */
+    static final int MAX_QUEUES = 1 << 20;
+    /** The largest state that fits the first frame's length with any tail. No larger one is written. */
+    static final int MAX_STATE_BYTES = Integer.MAX_VALUE - SNAPSHOT_HEAD_BYTES - MAX_TAIL_BYTES;
+
     private static final int RANGE_BYTES = 3 * Long.BYTES;
 
     private TransferFormat() {}
@@ -46,25 +56,49 @@ final class TransferFormat {
         return b.array();
     }
 
-    static byte[] snapshotFrame(TransferredSnapshot transferred) {
+    /**
+     * The beginning of a stream, around the bytes of the state.
+     *
+     * @param head the magic number, and the first frame up to the state
+     * @param tail the rest of that frame
+     */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record Opening(byte[] head, byte[] tail) {}
+
+    /** @param transferred its state must be in a file */
+    static Opening opening(TransferredSnapshot transferred) {
         SnapshotFile file = transferred.file();
         StoredSnapshot snapshot = file.snapshot();
-        WireWriter out = new WireWriter(256 + snapshot.state().length);
-        out.putLong(snapshot.index()).putLong(snapshot.term()).putLong(snapshot.clusterTime());
-        file.writeContent(out);
-        out.putInt(transferred.taken().size());
+        StateInFile state = file.stateInFile();
+        WireWriter tail = new WireWriter(256);
+        file.writeMembersAndQueues(tail);
+        tail.putInt(transferred.taken().size());
         for (MessageRange range : transferred.taken()) {
-            out.putLong(range.queueUid()).putLong(range.firstId()).putLong(range.count());
+            tail.putLong(range.queueUid()).putLong(range.firstId()).putLong(range.count());
         }
-        return frame(SNAPSHOT, out.toByteArray());
+        WireWriter head = new WireWriter(MAGIC_BYTES + SNAPSHOT_HEAD_BYTES).putLong(MAGIC);
+        head.putByte(SNAPSHOT).putInt(SNAPSHOT_HEAD_BYTES - FRAME_HEADER_BYTES + state.size() + tail.size());
+        head.putLong(snapshot.index()).putLong(snapshot.term()).putLong(snapshot.clusterTime());
+        Opening opening = new Opening(
+                head.putInt(state.size()).toByteArray(), tail.putInt(0).toByteArray());
+        Checksum.UNSALTED.seal(opening.head(), MAGIC_BYTES, state, opening.tail());
+        return opening;
     }
 
-    static TransferredSnapshot snapshot(byte[] payload) {
-        ByteBuffer in = ByteBuffer.wrap(payload);
-        long index = in.getLong();
-        long term = in.getLong();
-        long time = in.getLong();
-        byte[] state = SnapshotFile.bytes(in);
+    /**
+     * Decodes the first frame, and returns its snapshot with an empty state.
+     *
+     * @param head the frame up to the state
+     * @param in its payload after the state
+     */
+    static TransferredSnapshot snapshot(ByteBuffer head, ByteBuffer in) {
+        if (head.get(0) != SNAPSHOT) {
+            throw new IllegalArgumentException("a frame of type " + head.get(0) + " in place of the snapshot");
+        }
+        long index = head.position(FRAME_HEADER_BYTES).getLong();
+        long term = head.getLong();
+        long time = head.getLong();
+        EncodedState state = EncodedState.of(new byte[0]);
         byte[] configuration = SnapshotFile.bytes(in);
         List<LiveQueue> queues = SnapshotFile.queues(in);
         List<MessageRange> taken = ranges(in);

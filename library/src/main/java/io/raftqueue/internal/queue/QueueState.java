@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.wire.MalformedBytesException;
+import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -235,7 +236,15 @@ public final class QueueState {
 
     /** Returns the takes among the node's cached results. The node may not have read their bodies yet. */
     public List<Result.Taken> cachedTakes(UUID node) {
-        Session session = sessions.get(node);
+        return cachedTakes(sessions.get(node));
+    }
+
+    /** Like {@link #cachedTakes(UUID)} for the state in a snapshot, whose queues are not read. */
+    public static List<Result.Taken> cachedTakes(WireReader snapshot, UUID node) {
+        return cachedTakes(StateSnapshot.readUpToSessions(snapshot).get(node));
+    }
+
+    private static List<Result.Taken> cachedTakes(@Nullable Session session) {
         List<Result.Taken> takes = new ArrayList<>();
         for (Result result : session == null ? List.<Result>of() : session.cachedResults()) {
             takes.addAll(result.takes());
@@ -403,6 +412,11 @@ public final class QueueState {
 
     /** Restores the state of a snapshot; throws {@link MalformedBytesException} when this release cannot read it. */
     public static QueueState restore(byte[] snapshot) {
+        return StateSnapshot.read(snapshot, Rules::of);
+    }
+
+    /** Like {@link #restore(byte[])}, for a snapshot that need not be in memory. */
+    public static QueueState restore(WireReader snapshot) {
         return StateSnapshot.read(snapshot, Rules::of);
     }
 

@@ -101,7 +101,32 @@ final class StateSnapshot {
     }
 
     static QueueState read(byte[] bytes, IntFunction<Rules> byLevel) {
-        WireReader in = new WireReader("state snapshot", bytes);
+        return read(new WireReader("state snapshot", bytes), byLevel);
+    }
+
+    /** The fields before the queues. */
+    private record Head(
+            int version,
+            long appliedIndex,
+            long time,
+            long wallClockOffset,
+            SortedSet<UUID> members,
+            SortedMap<UUID, Session> sessions) {}
+
+    static QueueState read(WireReader in, IntFunction<Rules> byLevel) {
+        Head head = readHead(in);
+        Queues queues = Queues.read(in, head.version(), byLevel);
+        in.end();
+        return new QueueState(
+                head.appliedIndex(), head.time(), head.wallClockOffset(), head.members(), head.sessions(), queues);
+    }
+
+    /** Reads a snapshot only as far as its sessions, which are small whatever the queues hold. */
+    static SortedMap<UUID, Session> readUpToSessions(WireReader in) {
+        return readHead(in).sessions();
+    }
+
+    private static Head readHead(WireReader in) {
         int version = in.getByte();
         if (version < CommandCodec.LEVEL_1 || version == 4 || version > CommandCodec.LEVEL) {
             throw in.malformed("version " + version + " is not read by this release");
@@ -110,10 +135,7 @@ final class StateSnapshot {
         long time = in.getVarint(0, Long.MAX_VALUE, "time");
         long wallClockOffset = version < CommandCodec.LEVEL_6 ? 0 : in.getVarint(0, time, "wall clock offset");
         SortedSet<UUID> members = readMembers(in);
-        SortedMap<UUID, Session> sessions = readSessions(in);
-        Queues queues = Queues.read(in, version, byLevel);
-        in.end();
-        return new QueueState(appliedIndex, time, wallClockOffset, members, sessions, queues);
+        return new Head(version, appliedIndex, time, wallClockOffset, members, readSessions(in));
     }
 
     private static void writeContent(QueueState state, WireWriter out) {

@@ -57,8 +57,9 @@ final class Applier {
 
     /** Replaces the state by that of a snapshot. */
     void load(StoredSnapshot snapshot) {
+        state = new QueueState(); // the heap may not hold the old state beside the new one
         try {
-            state = QueueState.restore(snapshot.state());
+            state = snapshot.state().decode(QueueState::restore);
         } catch (MalformedBytesException e) {
             throw incompatibleRelease("the snapshot of entry " + snapshot.index(), e);
         }

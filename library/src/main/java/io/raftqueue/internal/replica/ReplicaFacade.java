@@ -5,6 +5,7 @@ import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.RaftRole;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
@@ -135,8 +136,8 @@ public final class ReplicaFacade {
         core.reads.add(call);
     }
 
-    public byte[] encodeState() {
-        return core.state().snapshot();
+    public EncodedState encodeState() {
+        return EncodedState.of(core.state().snapshot());
     }
 
     public Messages messages(String queue, Set<StoredState> states, long fromId, int limit) {

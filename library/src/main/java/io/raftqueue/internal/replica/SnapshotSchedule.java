@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.SnapshotPoint;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
@@ -130,7 +131,11 @@ final class SnapshotSchedule {
     /** Nothing was applied since the state was encoded, so the log's message index is consistent with it. */
     private void write(SnapshotPoint point, byte[] state, CompletableFuture<Void> done) {
         SnapshotDraft draft = log.draftSnapshot(new StoredSnapshot(
-                point.index(), point.term(), point.time(), state, InternalEntryCodec.encode(point.configuration())));
+                point.index(),
+                point.term(),
+                point.time(),
+                EncodedState.of(state),
+                InternalEntryCodec.encode(point.configuration())));
         core.env.background().execute(() -> {
             try {
                 log.publish(draft);

@@ -118,7 +118,7 @@ final class SnapshotTransfers {
      * snapshot.
      */
     private static List<MessageRange> takenBy(Member member, StoredSnapshot snapshot) {
-        return QueueState.restore(snapshot.state()).cachedTakes(member.incarnation()).stream()
+        return snapshot.state().decode(in -> QueueState.cachedTakes(in, member.incarnation())).stream()
                 .map(ClientSession::messages)
                 .toList();
     }

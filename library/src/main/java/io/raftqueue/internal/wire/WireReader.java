@@ -10,12 +10,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * Strictly decodes the output of {@link WireWriter}: every value has one canonical encoding, and lengths are checked
  * against the available bytes. Any other input causes a {@link MalformedBytesException}.
+ *
+ * <p>The input is an array, or a {@link Source} of which only a window is in memory. {@link #backing}, {@link #limit}
+ * and {@link #intAt} need an array.
  */
 public final class WireReader {
+    private static final int WINDOW_BYTES = 64 << 10;
+
+    /** An input that may be larger than the heap. It is read once, in ascending order. */
+    public interface Source {
+        /** Fills the buffer with the bytes from this offset on. */
+        void read(int offset, ByteBuffer target);
+    }
+
     private final String formatName;
-    private final byte[] bytes;
+    private final @Nullable Source source;
+    private byte[] bytes;
     private int position;
     private int limit;
+    /** The number of the source's bytes before the window, and after it. Both are 0 for an array. */
+    private int beforeWindow;
+
+    private int afterWindow;
 
     /** Creates a reader of all of {@code bytes}. Exceptions refer to the input as {@code formatName}. */
     public WireReader(String formatName, byte[] bytes) {
@@ -24,9 +40,18 @@ public final class WireReader {
 
     public WireReader(String formatName, byte[] bytes, int from, int to) {
         this.formatName = formatName;
+        this.source = null;
         this.bytes = bytes;
         this.position = from;
         this.limit = to;
+    }
+
+    /** Creates a reader of the first {@code length} bytes of the source. */
+    public WireReader(String formatName, int length, Source source) {
+        this.formatName = formatName;
+        this.source = source;
+        this.bytes = new byte[Math.min(length, WINDOW_BYTES)];
+        this.afterWindow = length;
     }
 
     public MalformedBytesException malformed(String reason) {
@@ -41,20 +66,24 @@ public final class WireReader {
     }
 
     private MalformedBytesException malformed(String reason, @Nullable Throwable cause) {
-        return new MalformedBytesException(formatName, position, bytes.length, reason, cause);
+        int length = source == null ? bytes.length : position() + remaining();
+        return new MalformedBytesException(formatName, position(), length, reason, cause);
     }
 
     public int position() {
-        return position;
+        return beforeWindow + position;
     }
 
     /** Returns the underlying array without copying. {@link #position()} is an index into it. */
     public byte[] backing() {
+        if (source != null) {
+            throw new IllegalStateException("the " + formatName + " is not in one array");
+        }
         return bytes;
     }
 
     public int remaining() {
-        return limit - position;
+        return limit - position + afterWindow;
     }
 
     /** Forbids reading at or after {@code newLimit}. */
@@ -64,7 +93,7 @@ public final class WireReader {
 
     /** Throws if any bytes remain. Call it after reading the last value. */
     public void end() {
-        if (position != limit) {
+        if (remaining() != 0) {
             throw malformed(remaining() + " bytes after the end");
         }
     }
@@ -187,8 +216,11 @@ public final class WireReader {
         return length;
     }
 
-    /** Returns a reader of the next {@code count} bytes, without copying, and skips them in this reader. */
+    /** Returns a reader of the next {@code count} bytes, and skips them in this one. An array is not copied. */
     public WireReader slice(String name, int count) {
+        if (source != null) {
+            return new WireReader(name, getBytes(count));
+        }
         skip(count);
         return new WireReader(name, bytes, position - count, position);
     }
@@ -226,7 +258,24 @@ public final class WireReader {
 
     private void require(int count) {
         if (count > limit - position) {
+            moveWindow(count);
+        }
+    }
+
+    /** Makes the window begin at the position and hold at least {@code count} bytes, or throws if there are fewer. */
+    private void moveWindow(int count) {
+        if (source == null || count > remaining()) {
             throw malformed("ends too early: " + count + " bytes wanted, " + remaining() + " left");
         }
+        int kept = limit - position;
+        byte[] window = count > bytes.length ? new byte[count] : bytes;
+        System.arraycopy(bytes, position, window, 0, kept);
+        int added = Math.min(window.length - kept, afterWindow);
+        source.read(beforeWindow + limit, ByteBuffer.wrap(window, kept, added));
+        bytes = window;
+        beforeWindow += position;
+        afterWindow -= added;
+        position = 0;
+        limit = kept + added;
     }
 }

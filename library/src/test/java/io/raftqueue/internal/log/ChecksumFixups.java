@@ -1,7 +1,6 @@
 package io.raftqueue.internal.log;
 
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * Gives fuzzed bytes valid checksums and the fixed fields of their format. Without this a fuzzer exercises only the
@@ -95,12 +94,5 @@ final class ChecksumFixups {
             b.putInt(end, crc(Checksum.UNSALTED, stream, at, end - at));
             at = end + TransferFormat.FRAME_TRAILER_BYTES;
         }
-    }
-
-    static byte[] concat(List<byte[]> chunks) {
-        ByteBuffer all = ByteBuffer.allocate(
-                chunks.stream().mapToInt(chunk -> chunk.length).sum());
-        chunks.forEach(all::put);
-        return all.array();
     }
 }

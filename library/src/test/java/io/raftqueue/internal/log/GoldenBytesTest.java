@@ -99,17 +99,18 @@ class GoldenBytesTest {
         list.putVarint(1).putLong(77);
         runs.write(list);
         SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(42, 5, 1000, new byte[] {1, 2, 3}, new byte[] {9}),
+                new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9}),
                 0,
                 2,
                 40,
                 List.of(new LiveQueue(77, 11, 14)),
                 list.toByteArray());
-        assertThat(hex(ChecksumFixups.concat(file.encode(CHECKSUM)))).isEqualTo(SNAPSHOT);
+        assertThat(hex(SnapshotBytes.file(file, CHECKSUM))).isEqualTo(SNAPSHOT);
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(42), HexFormat.of().parseHex(SNAPSHOT));
-        assertThat(SnapshotFile.read(disk, "snapshot-000000000042.snap", CHECKSUM))
+        assertThat(SnapshotBytes.read(disk, "snapshot-000000000042.snap", CHECKSUM))
                 .usingRecursiveComparison()
+                .withEqualsForType(SnapshotBytes::sameState, EncodedState.class)
                 .isEqualTo(file);
 
         Segment segment = new Segment(disk, SegmentHeader.fileName(7), 7, 4096);
@@ -129,7 +130,7 @@ class GoldenBytesTest {
     @Test
     void firstFrameOfATransfer() {
         SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(42, 5, 1000, new byte[] {1, 2, 3}, new byte[] {9}),
+                new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[] {1, 2, 3}), new byte[] {9}),
                 42,
                 0,
                 43,
@@ -137,11 +138,14 @@ class GoldenBytesTest {
                 new byte[1]);
         TransferredSnapshot transferred = new TransferredSnapshot(file, List.of(new MessageRange(77, 6, 2)));
         assertThat(TransferFormat.MAGIC).isEqualTo(0x5251584645520002L); // "RQXFER"
-        assertThat(hex(TransferFormat.snapshotFrame(transferred))).isEqualTo(FIRST_FRAME);
+        assertThat(hex(SnapshotBytes.firstFrame(transferred))).isEqualTo(FIRST_FRAME);
         byte[] payload = HexFormat.of().parseHex(FIRST_FRAME);
         payload = Arrays.copyOfRange(
                 payload, TransferFormat.FRAME_HEADER_BYTES, payload.length - TransferFormat.FRAME_TRAILER_BYTES);
-        assertThat(TransferFormat.snapshot(payload)).usingRecursiveComparison().isEqualTo(transferred);
+        assertThat(SnapshotBytes.fromPayload(payload))
+                .usingRecursiveComparison()
+                .withEqualsForType(SnapshotBytes::sameState, EncodedState.class)
+                .isEqualTo(transferred);
     }
 
     @Test

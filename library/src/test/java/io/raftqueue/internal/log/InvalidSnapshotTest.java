@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("deterministic")
 class InvalidSnapshotTest {
     private static final SnapshotFile GOOD = new SnapshotFile(
-            new StoredSnapshot(42, 5, 1000, new byte[3], new byte[2]),
+            new StoredSnapshot(42, 5, 1000, EncodedState.of(new byte[3]), new byte[2]),
             7,
             2,
             40,
@@ -26,13 +26,13 @@ class InvalidSnapshotTest {
     private static SnapshotFile read(byte[] file, long index) throws Exception {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(SnapshotFile.fileName(index), file);
-        return SnapshotFile.read(disk, SnapshotFile.fileName(index), ChecksumFixups.FIXTURE_CHECKSUM);
+        return SnapshotBytes.read(disk, SnapshotFile.fileName(index), ChecksumFixups.FIXTURE_CHECKSUM);
     }
 
     @Test
     void validSnapshotIsRead() throws Exception {
-        byte[] file = ChecksumFixups.concat(GOOD.encode(ChecksumFixups.FIXTURE_CHECKSUM));
-        assertThat(ChecksumFixups.concat(read(file, 42).encode(ChecksumFixups.FIXTURE_CHECKSUM)))
+        byte[] file = SnapshotBytes.file(GOOD, ChecksumFixups.FIXTURE_CHECKSUM);
+        assertThat(SnapshotBytes.file(read(file, 42), ChecksumFixups.FIXTURE_CHECKSUM))
                 .isEqualTo(file);
     }
 
@@ -59,7 +59,7 @@ class InvalidSnapshotTest {
             long offset,
             String reason) {
         SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(index, term, time, new byte[3], new byte[2]),
+                new StoredSnapshot(index, term, time, EncodedState.of(new byte[3]), new byte[2]),
                 logStart,
                 firstSegment,
                 runsFrom,
@@ -111,7 +111,7 @@ class InvalidSnapshotTest {
         f.log.append(LogFixture.entries(1, 90, 5, 10));
         f.close();
         SnapshotFile file = new SnapshotFile(GOOD.snapshot(), 0, 0, 1, List.of(new LiveQueue(1, 13, 14)), runs);
-        disk.put(SnapshotFile.fileName(42), ChecksumFixups.concat(file.encode(ChecksumFixups.FIXTURE_CHECKSUM)));
+        disk.put(SnapshotFile.fileName(42), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
         assertThatThrownBy(() -> LogFixture.open(disk))
                 .isInstanceOf(CorruptLogException.class)
                 .hasMessageContaining("/simulated/snapshot-000000000042.snap is damaged")
@@ -120,17 +120,17 @@ class InvalidSnapshotTest {
 
     private static void assertRejected(SnapshotFile file, long offset, String reason) {
         long index = file.snapshot().index();
-        assertThatThrownBy(() -> read(ChecksumFixups.concat(file.encode(ChecksumFixups.FIXTURE_CHECKSUM)), index))
+        assertThatThrownBy(() -> read(SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM), index))
                 .isInstanceOf(CorruptLogException.class)
                 .hasMessageContaining(
                         "/simulated/" + SnapshotFile.fileName(index) + " at offset " + offset + " is damaged")
                 .hasMessageContaining(reason)
                 .hasMessageContaining("cannot be");
-        byte[] frame = TransferFormat.snapshotFrame(new TransferredSnapshot(file, List.of()));
+        byte[] frame = SnapshotBytes.firstFrame(new TransferredSnapshot(file, List.of()));
         byte[] payload = java.util.Arrays.copyOfRange(
                 frame, TransferFormat.FRAME_HEADER_BYTES, frame.length - TransferFormat.FRAME_TRAILER_BYTES);
         if (offset <= 32 || offset > 56) { // the rest is not sent
-            assertThatThrownBy(() -> TransferFormat.snapshot(payload))
+            assertThatThrownBy(() -> SnapshotBytes.fromPayload(payload))
                     .as("the same in a transfer")
                     .isInstanceOf(IllegalArgumentException.class);
         }

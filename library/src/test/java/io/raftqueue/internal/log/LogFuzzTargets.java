@@ -170,10 +170,9 @@ public final class LogFuzzTargets {
         String name = SnapshotFile.fileName(
                 file.length < 24 ? 1 : ByteBuffer.wrap(file).getLong(16));
         disk.put(name, file);
-        SnapshotFile read = SnapshotFile.read(disk, name, ChecksumFixups.FIXTURE_CHECKSUM);
+        SnapshotFile read = SnapshotBytes.read(disk, name, ChecksumFixups.FIXTURE_CHECKSUM);
         FileFuzzTarget.check(
-                Arrays.equals(ChecksumFixups.concat(read.encode(ChecksumFixups.FIXTURE_CHECKSUM)), file),
-                "the snapshot's bytes");
+                Arrays.equals(SnapshotBytes.file(read, ChecksumFixups.FIXTURE_CHECKSUM), file), "the snapshot's bytes");
         try (LogFixture f = LogFixture.open(disk)) {
             FileFuzzTarget.check(f.log.snapshotIndex() == read.snapshot().index(), "the snapshot's index");
             FileFuzzTarget.check(f.log.lastIndex() >= f.log.snapshotIndex(), "a log that reaches the snapshot");
@@ -221,7 +220,7 @@ public final class LogFuzzTargets {
         }
         int length = ByteBuffer.wrap(stream).getInt(TransferFormat.MAGIC_BYTES + 1);
         int at = TransferFormat.MAGIC_BYTES + TransferFormat.FRAME_HEADER_BYTES;
-        for (MessageRange taken : TransferFormat.snapshot(Arrays.copyOfRange(stream, at, at + length))
+        for (MessageRange taken : SnapshotBytes.fromPayload(Arrays.copyOfRange(stream, at, at + length))
                 .taken()) {
             FileFuzzTarget.check(f.log.holds(taken), "the " + taken + " that was announced");
             for (long id = taken.firstId(); id < taken.end(); id++) {
@@ -230,7 +229,7 @@ public final class LogFuzzTargets {
         }
         List<LiveQueue> queues;
         try (DiskFile file = disk.open(SnapshotFile.fileName(f.log.snapshotIndex()))) {
-            queues = SnapshotFile.read(disk, file.name(), ChecksumFixups.FIXTURE_CHECKSUM)
+            queues = SnapshotBytes.read(disk, file.name(), ChecksumFixups.FIXTURE_CHECKSUM)
                     .queues();
         }
         LogFixture again = LogFixture.open(disk.crash(n -> false), LogFixture.SMALL, LogQueueModel.BODIES);

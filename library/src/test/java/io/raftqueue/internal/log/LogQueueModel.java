@@ -52,7 +52,7 @@ final class LogQueueModel {
 
     void load(StoredSnapshot snapshot) {
         queues.clear();
-        queues.putAll(decode(snapshot.state()));
+        queues.putAll(decode(snapshot.state().toBuffer().array()));
         applied = snapshot.index();
     }
 
@@ -140,8 +140,8 @@ final class LogQueueModel {
     }
 
     SnapshotDraft draft() {
-        return log.draftSnapshot(
-                new StoredSnapshot(applied, log.termAt(applied), applied * 10, encode(queues), new byte[] {9}));
+        return log.draftSnapshot(new StoredSnapshot(
+                applied, log.termAt(applied), applied * 10, EncodedState.of(encode(queues)), new byte[] {9}));
     }
 
     static byte[] encode(Map<Long, long[]> queues) {

@@ -129,16 +129,16 @@ class RecoveryDurabilityTest {
         SimulatedDisk disk = new SimulatedDisk();
         for (long index : new long[] {999_999_999_999L, 1_000_000_000_000L}) {
             SnapshotFile file = new SnapshotFile(
-                    new StoredSnapshot(index, 1, 1, new byte[0], new byte[0]),
+                    new StoredSnapshot(index, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
                     index,
                     0,
                     index + 1,
                     java.util.List.of(),
                     new byte[1]);
-            disk.put(SnapshotFile.fileName(index), ChecksumFixups.concat(file.encode(ChecksumFixups.FIXTURE_CHECKSUM)));
+            disk.put(SnapshotFile.fileName(index), SnapshotBytes.file(file, ChecksumFixups.FIXTURE_CHECKSUM));
         }
         disk.put("snapshot-by-hand.snap", new byte[] {1});
-        assertThat(SnapshotStore.find(disk, ChecksumFixups.FIXTURE_CHECKSUM)
+        assertThat(SnapshotStore.find(disk, ChecksumFixups.FIXTURE_CHECKSUM, new FailureGate(disk.path()))
                         .snapshot()
                         .index())
                 .isEqualTo(1_000_000_000_000L);

@@ -104,7 +104,7 @@ class RestartAfterEveryCommandTest {
             int action = random.nextInt(8);
             if (action < 4) {
                 log.publish(log.draftSnapshot(
-                        new StoredSnapshot(index, 1, state.time(), state.snapshot(), new byte[] {9})));
+                        new StoredSnapshot(index, 1, state.time(), EncodedState.of(state.snapshot()), new byte[] {9})));
             }
             if (action == 2 || action == 3) {
                 log.reclaim();
@@ -128,7 +128,7 @@ class RestartAfterEveryCommandTest {
             log = open();
             assertThat(log.lastIndex()).isGreaterThanOrEqualTo(durable);
             StoredSnapshot snapshot = log.snapshot();
-            state = snapshot == null ? new QueueState(4) : QueueState.restore(snapshot.state());
+            state = snapshot == null ? new QueueState(4) : snapshot.state().decode(QueueState::restore);
             for (long index = state.appliedIndex() + 1; index <= log.lastIndex(); index++) {
                 apply(index);
             }

@@ -189,9 +189,9 @@ class SnapshotTransferTest {
     /** Frames with valid checksums but invalid content must neither throw nor be installed. */
     @Test
     void invalidFramesRestartTheTransfer() {
-        byte[] none = TransferFormat.snapshotFrame(new TransferredSnapshot(
+        byte[] none = SnapshotBytes.firstFrame(new TransferredSnapshot(
                 new SnapshotFile(
-                        new StoredSnapshot(9, 1, 1, new byte[0], new byte[0]),
+                        new StoredSnapshot(9, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
                         9,
                         0,
                         10,

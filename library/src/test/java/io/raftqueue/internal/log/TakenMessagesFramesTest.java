@@ -83,13 +83,13 @@ class TakenMessagesFramesTest {
     /** Builds a first frame in which messages 10 and 11 of queue 4 are waiting and queue 6 is empty. */
     private static byte[] frame(List<MessageRange> taken) {
         SnapshotFile file = new SnapshotFile(
-                new StoredSnapshot(9, 1, 1, new byte[0], new byte[0]),
+                new StoredSnapshot(9, 1, 1, EncodedState.of(new byte[0]), new byte[0]),
                 9,
                 0,
                 10,
                 List.of(new LiveQueue(4, 10, 12), new LiveQueue(6, 3, 3)),
                 new byte[1]);
-        return TransferFormat.snapshotFrame(new TransferredSnapshot(file, taken));
+        return SnapshotBytes.firstFrame(new TransferredSnapshot(file, taken));
     }
 
     private static byte[] messages(long queue, long firstId, int count) {

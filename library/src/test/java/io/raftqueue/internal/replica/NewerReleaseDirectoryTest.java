@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftqueue.NodeOptions.Begin;
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.queue.CommandCodec;
 import java.util.List;
@@ -28,7 +29,8 @@ class NewerReleaseDirectoryTest {
 
     @Test
     void snapshotOfNewerReleaseIsRejected() {
-        core.log.publish(core.log.draftSnapshot(new StoredSnapshot(next, core.log.term(), 1, NEWER, new byte[0])));
+        core.log.publish(core.log.draftSnapshot(
+                new StoredSnapshot(next, core.log.term(), 1, EncodedState.of(NEWER), new byte[0])));
         node.disk = node.disk.killed();
 
         assertThatThrownBy(() -> node.start(new Begin.Bootstrap()))

@@ -56,6 +56,13 @@ public interface DiskFile extends AutoCloseable {
         }
     }
 
+    /** Returns a part of a file that no longer changes, if possible without using the heap. It outlives this handle. */
+    default ByteBuffer map(long position, int length) throws IOException {
+        ByteBuffer copy = ByteBuffer.allocate(length);
+        readFully(copy, position);
+        return copy.flip();
+    }
+
     /** Fills the buffer, or throws at the end of the file. */
     default void readFully(ByteBuffer target, long position) throws IOException {
         long at = position;

@@ -122,6 +122,26 @@ final class NioFile implements DiskFile {
         }
     }
 
+    @Override
+    public ByteBuffer map(long position, int length) throws IOException {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                interrupted |= Thread.interrupted();
+                FileChannel channel = reading;
+                try {
+                    return channel.map(FileChannel.MapMode.READ_ONLY, position, length);
+                } catch (ClosedChannelException e) {
+                    reopen(channel);
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
     /** Limits a heap buffer to {@link #MAX_IO_BYTES} bytes. Callers loop until they are done. */
     private static ByteBuffer limitChunk(ByteBuffer buffer) {
         boolean large = !buffer.isDirect() && buffer.remaining() > MAX_IO_BYTES;

@@ -59,7 +59,7 @@ public final class StoppedReplica implements AutoCloseable {
     private void apply(boolean salvage) {
         StoredSnapshot snapshot = log.snapshot();
         if (snapshot != null) {
-            state = QueueState.restore(snapshot.state());
+            state = snapshot.state().decode(QueueState::restore);
         }
         LogReplay replay = new LogReplay(log, state);
         try {

@@ -15,6 +15,7 @@ import io.raftqueue.internal.jgroups.RaftChannel;
 import io.raftqueue.internal.lifecycle.DaemonThreads;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
+import io.raftqueue.internal.log.EncodedState;
 import io.raftqueue.internal.net.PeerMessage.Admin;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -299,7 +300,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
-    public CompletableFuture<byte[]> state() {
+    public CompletableFuture<EncodedState> state() {
         return read(core::encodeState);
     }
 
