@@ -68,3 +68,29 @@ jobs:
         with:
           name: ci-${{ env.PART }}-${{ github.run_attempt }}
           path: target/ci
+
+  # The README's two commands. Tests that need Linux are skipped.
+  other-systems:
+    if: ${{ !inputs.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-2022, macos-14]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    env:
+      CI: "false" # otherwise a test fails if a tool that .ci/run installs is missing
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "17"
+      - name: Build the jar
+        run: mvn -B -ntp -DskipTests package
+      - name: Run the demo
+        run: server-launcher/queue${{ runner.os == 'Windows' && '.cmd' || '' }} demo --once
+      - name: Test
+        run: mvn -B -ntp --fail-at-end verify

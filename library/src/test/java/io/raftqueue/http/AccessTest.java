@@ -32,6 +32,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Authentication and authorization over HTTP, with an access file. */
@@ -343,6 +345,7 @@ class AccessTest {
 
     /** A FIFO simulates the stalled disk: reading it blocks until its writer closes it. */
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void stalledDiskBlocksOnlyOneThread() throws Exception {
         serve();
         Path pipe = Files.createFile(file.resolveSibling("pipe"));

@@ -30,6 +30,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -130,6 +132,7 @@ class CertsCommandTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void thisJdkTrustsEachCertificateByTheCa() throws Exception {
         assertThat(certs("-cluster=shop", "node01=queue1.internal,10.0.0.1", "node02=::1")
                         .exitCode())
@@ -191,6 +194,7 @@ class CertsCommandTest {
 
     /** Issues a certificate with the openssl commands from the manual instead of {@code queue certs}. */
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void documentedOpensslCommandsIssueNodeCertificate() throws Exception {
         Prerequisites.require(hasOpenssl(), "openssl");
         certs("-cluster=shop", "node01=host1");

@@ -13,9 +13,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows the README of the original Go program line by line. */
+@DisabledOnOs(OS.WINDOWS)
 class CommentApiWalkthroughIT {
     @RegisterExtension
     final Processes processes = new Processes();

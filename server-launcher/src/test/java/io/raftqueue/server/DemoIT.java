@@ -4,11 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class DemoIT {
+    /** A locale with other digits, which must not reach the JSON. */
+    private static final List<String> ARABIC = List.of("-Duser.language=ar", "-Duser.country=EG");
+
     @RegisterExtension
     final Processes processes = new Processes();
 
@@ -18,7 +25,7 @@ class DemoIT {
 
     @Test
     void onceVerifiesResponsesAndCleansUp() throws Exception {
-        NodeProcess demo = processes.start("demo --once");
+        NodeProcess demo = processes.start("demo --once", Map.of(), ARABIC);
 
         assertThat(demo.awaitExit()).isZero();
 
@@ -30,6 +37,7 @@ class DemoIT {
 
     @Test
     @Tag("slow")
+    @DisabledOnOs(OS.WINDOWS)
     void runsUntilCtrlC() throws Exception {
         NodeProcess demo = processes.start("demo");
         demo.awaitLine("The nodes keep running until Ctrl-C.*");

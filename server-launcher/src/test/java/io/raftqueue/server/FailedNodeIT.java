@@ -8,12 +8,15 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A node that can no longer write reports the failure, stays up for ten seconds so that monitoring sees it, and exits
  * with 1.
  */
+@EnabledOnOs(OS.LINUX)
 class FailedNodeIT {
     @RegisterExtension
     final Processes processes = new Processes();

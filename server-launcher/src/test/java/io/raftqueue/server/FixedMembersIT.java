@@ -7,9 +7,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three nodes configured with the same -members list, without -leader or -paddr. */
+@DisabledOnOs(OS.WINDOWS)
 class FixedMembersIT {
     private static final int MESSAGES = 50;
 

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -92,6 +94,7 @@ class HttpsErrorsTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void aCertificateForOtherNames() throws Exception {
         assertThat(statusOutput("certs", "127.0.0.2", ca))
                 .contains("its certificate is not for this name or address", "127.0.0.2");

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts the packaged jar as a user would. */
@@ -53,6 +55,7 @@ class MainIT {
     /** By default the JVM would keep the memory that it used during startup. */
     @Test
     @Tag("campaign")
+    @EnabledOnOs(OS.LINUX)
     void idleNodeReleasesMemory() {
         NodeProcess node = processes.start("-leader -id=node01 -raddr=localhost:%d -haddr=localhost:%d"
                 .formatted(processes.freePort(), processes.freePort()));

@@ -20,12 +20,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs every command in the README and the server manual line by line, changing only the ports, and checks that it
  * prints the output shown on the page. The build and the demo are skipped; DemoIT covers the demo.
  */
+@EnabledOnOs(OS.LINUX)
 class PagesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

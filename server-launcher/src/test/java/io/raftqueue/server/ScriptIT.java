@@ -14,11 +14,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the {@code server-launcher/queue} script as users invoke it. */
+@DisabledOnOs(OS.WINDOWS)
 class ScriptIT {
     private static final Path SCRIPT = Path.of("queue").toAbsolutePath();
 

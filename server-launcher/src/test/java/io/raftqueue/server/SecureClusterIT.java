@@ -14,9 +14,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sets up a secure cluster as a user would, by running the next steps that each command prints. */
+@DisabledOnOs(OS.WINDOWS)
 class SecureClusterIT {
     private static final String CA = "--cacert certs/ca.pem ";
 

@@ -12,6 +12,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * fsync while clients fully load the other two members. Healthy and slow periods of 3 s alternate, so that one run
  * measures both; {@code -Dqueue.drill.rounds=10} runs ten of each instead of one.
  */
+@EnabledOnOs(OS.LINUX)
 class SlowDiskIT {
     private static final int TURNS = Integer.getInteger("queue.drill.rounds", 1);
     private static final Duration SLOW = Duration.ofMillis(300);

@@ -6,8 +6,11 @@ import static org.awaitility.Awaitility.await;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@DisabledOnOs(OS.WINDOWS)
 class StatusIT {
     @RegisterExtension
     final Processes processes = new Processes();

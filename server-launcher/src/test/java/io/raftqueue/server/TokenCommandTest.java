@@ -19,6 +19,8 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +47,7 @@ class TokenCommandTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void stdoutIsTheTokenAndTheFileHasItsHash() throws Exception {
         assertThat(token("shop", "send,receive", "orders*", "rate=100/s")).isZero();
 
@@ -74,6 +77,7 @@ class TokenCommandTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void warnsWhenTokenFileIsWorldReadable() throws Exception {
         Path stdout = Files.createSymbolicLink(directory.resolve("stdout"), directory.resolve("shop.token"));
         assertThat(TokenCommand.exposureWarning(stdout)).isNull();

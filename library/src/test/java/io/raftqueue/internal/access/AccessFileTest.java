@@ -13,6 +13,8 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -245,6 +247,7 @@ class AccessFileTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void reloadAppliesOnlyStableValidContents() throws IOException {
         Path file = directory.resolve("access.txt");
         Files.writeString(file, "shop " + HASH + " send\n");

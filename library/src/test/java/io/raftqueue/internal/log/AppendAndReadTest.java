@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -213,6 +215,7 @@ class AppendAndReadTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void filesAreOwnerOnlyAndDirectoryLockIsExclusive(@TempDir Path temporary) throws Exception {
         Path path = temporary.resolve("a/b/data");
         List<Entry> written = LogFixture.entries(1, 300, 1, 200);

@@ -14,12 +14,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Another part of the process, such as its connections, temporarily exhausts the file descriptors. */
 @Timeout(180)
+@EnabledOnOs(OS.LINUX)
 class FileDescriptorExhaustionTest {
     /** The C library localizes its error message if translations are installed. */
     @ParameterizedTest(name = "{0}")

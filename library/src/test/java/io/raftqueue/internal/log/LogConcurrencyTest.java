@@ -3,6 +3,7 @@ package io.raftqueue.internal.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.log.disk.WindowsFileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +33,17 @@ class LogConcurrencyTest {
 
     @Test
     void everyWaitingMessageIsReadableAtAnyMoment(@TempDir Path directory) throws Exception {
+        run(directory);
+    }
+
+    /** Segments are deleted while readers have them open, and no check may take that for a loss. */
+    @Test
+    @Tag("slow")
+    void everyWaitingMessageIsReadableUnderTheRulesOfWindows(@TempDir Path directory) throws Exception {
+        run(new WindowsFileSystem().wrap(directory));
+    }
+
+    private void run(Path directory) throws Exception {
         LogOptions options = LogFixture.SMALL.withSegmentBytes(64 << 10).withTailCacheBytes(20_000);
         ExecutorService threads = Executors.newCachedThreadPool();
         try (DataDirectory data =
@@ -97,6 +110,7 @@ class LogConcurrencyTest {
             log.publish(pending);
         }
         log.reclaim();
+        log.checkFiles();
     }
 
     private void readOne(SegmentedLog log, Random random) {

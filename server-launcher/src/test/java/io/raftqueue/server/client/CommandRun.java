@@ -1,7 +1,7 @@
 package io.raftqueue.server.client;
 
 import io.raftqueue.server.Main;
-import java.io.PrintWriter;
+import io.raftqueue.server.client.terminal.Output;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +12,8 @@ public record CommandRun(int code, String out, String err) {
         var out = new StringWriter();
         var err = new StringWriter();
         int code = Main.commandLine(environment)
-                .setOut(new PrintWriter(out, true))
-                .setErr(new PrintWriter(err, true))
+                .setOut(Output.withLineFeeds(out))
+                .setErr(Output.withLineFeeds(err))
                 .execute(arguments);
         return new CommandRun(code, out.toString(), err.toString());
     }

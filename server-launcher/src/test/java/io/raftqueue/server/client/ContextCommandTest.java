@@ -9,6 +9,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class ContextCommandTest {
@@ -24,6 +26,7 @@ class ContextCommandTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void firstContextIsSelectedAndOwnerOnly() throws Exception {
         assertThat(queue("context").code()).isEqualTo(CommandFailure.NOT_FOUND);
         assertThat(queue("context save shop --server=host1:3000,host2:3000", "RAFTQUEUE_TOKEN", "rq_secret"))

@@ -18,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A webhook's signature covers the white space of its JSON. */
@@ -61,6 +63,7 @@ class ExactBodiesTest extends ProxiedNodeFixture {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void work() {
         sendWebhook(node);
         Path file = directory.resolve("body");

@@ -26,6 +26,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -246,6 +248,7 @@ class FlakyProxyTest extends ProxiedNodeFixture {
 
     @Test
     @Tag("gate")
+    @DisabledOnOs(OS.WINDOWS)
     void failedExtensionIsRetried(@TempDir Path directory) {
         queue.send("a");
         Path extended = directory.resolve("extended");

@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands with TLS and tokens, configured by the environment and by a saved context. */
@@ -52,6 +54,7 @@ class SecureCommandsTest {
     /** The documented rotation: add a token, give it to the clients, revoke the old one. */
     @Test
     @Timeout(120)
+    @DisabledOnOs(OS.WINDOWS)
     void workRereadsItsTokenFile() throws Exception {
         Path access = directory.resolve("access.txt");
         Path token = directory.resolve("shop.token");
@@ -101,6 +104,7 @@ class SecureCommandsTest {
     /** The node restarts with a certificate from another CA while a command runs. */
     @Test
     @Timeout(120)
+    @DisabledOnOs(OS.WINDOWS)
     void workRereadsItsCaFile() throws Exception {
         for (String name : List.of("old", "new")) {
             CertificateDirectory.open(directory.resolve(name), name, Instant.now())

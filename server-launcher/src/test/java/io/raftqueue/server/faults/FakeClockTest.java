@@ -10,9 +10,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A running JVM sees the jump on its wall clock but not on its monotonic clock. */
+@EnabledOnOs(OS.LINUX)
 class FakeClockTest {
     @TempDir
     Path scratch;

@@ -19,9 +19,12 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that an enabled fault affects another JVM, only in that directory, and only until it is cleared. */
+@EnabledOnOs(OS.LINUX)
 class FaultyDiskTest {
     private FaultyDisk disk;
     private Process writer;

@@ -24,6 +24,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code queue backup} and {@code queue members} against one node. */
@@ -60,6 +62,7 @@ class OperatorCommandsTest {
     }
 
     @Test
+    @DisabledOnOs(OS.WINDOWS)
     void backupReplacesExistingFile() throws IOException {
         Path file = directory.resolve("shop.backup");
         Files.writeString(file, "an older one");

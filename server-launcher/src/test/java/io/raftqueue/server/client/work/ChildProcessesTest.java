@@ -8,8 +8,11 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(60)
+@DisabledOnOs(OS.WINDOWS)
 class ChildProcessesTest {
     private static Process sleeping(ChildProcesses children) throws IOException {
         return children.start(new ProcessBuilder(children.inOwnSession(List.of("sleep", "100"))));
