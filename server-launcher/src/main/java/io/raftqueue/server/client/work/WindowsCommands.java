@@ -4,12 +4,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** How Windows names programs and passes their arguments. */
 final class WindowsCommands {
     /** The extensions that Windows can start without being told an interpreter, in the order in which it tries them. */
     private static final List<String> EXTENSIONS = List.of(".com", ".exe", ".bat", ".cmd");
+
+    private static final Pattern INTERPRETER = Pattern.compile("(?i)(.*[\\\\/])?cmd\\.exe");
+    private static final Pattern SCRIPT = Pattern.compile("(?i).*\\.(bat|cmd)");
+
+    /** The interpreter's operators, and what it separates a script's arguments at. Java quotes only for white space. */
+    private static final Pattern SPECIAL_IN_SCRIPTS = Pattern.compile("[\"&|<>^(),;=]");
 
     private WindowsCommands() {}
 
@@ -28,17 +36,26 @@ final class WindowsCommands {
      */
     static List<String> prepare(@Nullable Path program, List<String> command) {
         String file = program == null ? command.get(0) : program.toString();
-        // The command interpreter knows no escaped quotes.
-        boolean interpreted = file.matches("(?i)(.*[\\\\/])?cmd\\.exe|.*\\.(bat|cmd)");
         var prepared = new ArrayList<>(List.of(file));
         for (String argument : command.subList(1, command.size())) {
-            prepared.add(interpreted || argument.indexOf('"') < 0 ? argument : quote(argument));
+            prepared.add(escape(file, argument));
         }
         return prepared;
     }
 
+    private static String escape(String file, String argument) {
+        if (INTERPRETER.matcher(file).matches()) {
+            return argument; // it is a command line, whose operators are meant
+        }
+        if (SCRIPT.matcher(file).matches()) {
+            // A doubled quote keeps the rest of the argument quoted for the interpreter, which knows no backslash.
+            return SPECIAL_IN_SCRIPTS.matcher(argument).find() ? quote(argument, "\"\"") : argument;
+        }
+        return argument.indexOf('"') < 0 ? argument : quote(argument, "\\\"");
+    }
+
     /** Follows the C runtime's rules: backslashes are doubled only before a quote. */
-    private static String quote(String argument) {
-        return '"' + argument.replaceAll("(\\\\*)\"", "$1$1\\\\\"").replaceFirst("(\\\\+)\\z", "$1$1") + '"';
+    private static String quote(String argument, String innerQuote) {
+        return '"' + argument.replaceAll("(\\\\*)\"", "$1$1" + Matcher.quoteReplacement(innerQuote)).replaceFirst("(\\\\+)\\z", "$1$1") + '"';
     }
 }
