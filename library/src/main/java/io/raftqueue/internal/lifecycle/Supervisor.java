@@ -33,6 +33,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
     private final Thread thread;
     private final List<Runnable> actions = new CopyOnWriteArrayList<>();
     private volatile @Nullable Throwable reported;
+    private volatile @Nullable Throwable recoveringFrom;
     private volatile boolean closed;
 
     /** @param name the id of the node or client */
@@ -73,6 +74,12 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
     public static boolean handlesOnThisThread(Throwable failure) {
         return Thread.currentThread().getUncaughtExceptionHandler() instanceof Supervisor supervisor
                 && supervisor.handles(failure);
+    }
+
+    /** Says what happened to the JVM before the latest recovery, such as "ran out of memory". */
+    public String incident() {
+        Throwable cause = recoveringFrom;
+        return cause instanceof OutOfMemoryError ? "ran out of memory" : "threw " + cause;
     }
 
     /** Returns a factory of daemon threads that report the error that ends them. */
@@ -144,6 +151,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
 
     private void recover() {
         Throwable cause = reported;
+        recoveringFrom = cause;
         reported = null; // a report from here on may concern the new state
         for (Runnable action : actions) {
             try {

@@ -75,12 +75,16 @@ class ErrorRecoveryTest {
         server.close();
     }
 
-    /** Returns once a recovery that begins after this call has ended. */
     private void recover() throws InterruptedException {
+        recoverFrom(new OutOfMemoryError("injected"));
+    }
+
+    /** Returns once a recovery that begins after this call has ended. */
+    private void recoverFrom(VirtualMachineError error) throws InterruptedException {
         var recovered = new CountDownLatch(1);
         var supervisor = ((ReplicatedNode) queue.node()).backend.supervisor();
         supervisor.onRecovery(recovered::countDown);
-        supervisor.report(new OutOfMemoryError("injected"));
+        supervisor.report(error);
         recovered.await();
     }
 
@@ -153,6 +157,17 @@ class ErrorRecoveryTest {
                 .hasMessageContaining("ran out of memory");
         queue.send("order");
         assertThat(queue.take()).isEqualTo("order");
+    }
+
+    @Test
+    void anotherErrorIsNotBlamedOnTheHeap() throws Exception {
+        CompletableFuture<String> waiting = queue.pollAsync(Duration.ofMinutes(10));
+
+        recoverFrom(new StackOverflowError());
+
+        assertThatThrownBy(waiting::join)
+                .hasMessageContaining("StackOverflowError")
+                .hasMessageNotContaining("memory");
     }
 
     @Test

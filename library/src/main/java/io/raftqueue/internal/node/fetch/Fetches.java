@@ -143,6 +143,18 @@ final class Fetches {
         }
     }
 
+    /** Removes a fetch that waits for an earlier one, and returns its messages; null if there is none. */
+    @Nullable
+    List<FetchedMessage> withdrawArrived() {
+        for (Fetch fetch : inFlight) {
+            if (fetch.arrived != null) {
+                remove(fetch);
+                return fetch.arrived;
+            }
+        }
+        return null;
+    }
+
     /** Returns the futures of the fetches in flight. */
     List<CompletableFuture<Result>> results() {
         return inFlight.stream().map(fetch -> fetch.result).toList();

@@ -131,8 +131,8 @@ final class WaitingCallers {
     }
 
     /**
-     * Retires this object whatever its state, and fails its callers. Messages that its fetches still return are put
-     * back. Safe to repeat.
+     * Retires this object whatever its state, and fails its callers. Messages that its fetches have returned or still
+     * return are put back. Safe to repeat.
      */
     void discard() {
         List<CompletableFuture<Result>> inFlight;
@@ -142,12 +142,19 @@ final class WaitingCallers {
             inFlight = fetches.results();
         }
         inFlight.forEach(result -> result.cancel(false));
+        for (List<FetchedMessage> messages = withdrawArrived(); messages != null; messages = withdrawArrived()) {
+            consumers.putBack(messages, returned -> {});
+        }
         for (Caller<?> caller : unfinished) {
             if (caller.decide()) {
                 leave(caller); // first, so that its next request cannot overtake the messages that were offered to it
             }
-            caller.failRegardless(failures.unknown("the JVM ran out of memory"));
+            caller.failRegardless(failures.unknown("the JVM " + consumers.backend.supervisor().incident()));
         }
+    }
+
+    private synchronized @Nullable List<FetchedMessage> withdrawArrived() {
+        return fetches.withdrawArrived();
     }
 
     /**

@@ -161,16 +161,16 @@ public final class RemoteReplica implements ClientBackend {
     private void recover() {
         periodicTasks.forEach(task -> task.cancel(false));
         periodicTasks = schedulePeriodicTasks();
-        requests.commands().discard(this::outOfMemoryException);
-        calls.failAll(this::outOfMemoryException, "ran out of memory");
-        calls.failLostCompletions();
+        requests.commands().discard(this::recoveryException);
+        calls.failAll(this::recoveryException, supervisor.incident());
+        calls.failLostCompletions(supervisor.incident());
         checkingHealth.set(false);
         refreshing.clear();
         requests = newRequests();
     }
 
-    private OverloadedException outOfMemoryException() {
-        return new OverloadedException("not applied: the JVM of " + name + " ran out of memory; retry is safe");
+    private OverloadedException recoveryException() {
+        return new OverloadedException("not applied: the JVM of " + name + " " + supervisor.incident() + "; retry is safe");
     }
 
     @Override
@@ -265,7 +265,7 @@ public final class RemoteReplica implements ClientBackend {
         RequestSender sender = requests.commands();
         if (calls.admit(call)) {
             if (!sender.add(call)) {
-                call.reject(lifecycle.isStopped() ? closedException() : outOfMemoryException());
+                call.reject(lifecycle.isStopped() ? closedException() : recoveryException());
             }
         } else if (call.command instanceof DeliveryCommand.Ack && sender.hasPendingCallsOnThisThread()) {
             // The failed call is never sent, but takes its place in the order. A retry from another thread then follows

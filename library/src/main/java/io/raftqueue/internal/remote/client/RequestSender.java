@@ -418,7 +418,7 @@ final class RequestSender {
             } else {
                 request.fail(request.abandoned(
                         discarded
-                                ? "the JVM ran out of memory"
+                                ? "the JVM " + supervisor.incident()
                                 : isStopped()
                                         ? "the client was closed before a server responded"
                                         : "the request did not get through, and the last error was "

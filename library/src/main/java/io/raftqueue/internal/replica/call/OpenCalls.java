@@ -105,11 +105,11 @@ public final class OpenCalls {
     }
 
     /** Fails the futures that the outcome of a completed call has not reached: see {@link CallFuture}. */
-    public void failLostCompletions() {
+    public void failLostCompletions(String incident) {
         for (OpenCall<?> call : open) {
             if (call.caller instanceof CallFuture<?> future && future.isDone()) {
                 future.failDerived(() -> new OutcomeUnknownException("outcome unknown: the JVM of " + node
-                        + " ran out of memory while the result was delivered; it may have been applied"));
+                        + " " + incident + " while the result was delivered; it may have been applied"));
             }
         }
     }

@@ -131,7 +131,7 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
         deadlineTicks.cancel(false);
         deadlineTicks = scheduleDeadlineTicks();
         stack.restartThreads();
-        core.calls().failLostCompletions();
+        core.calls().failLostCompletions(supervisor.incident());
     }
 
     @Override

@@ -99,6 +99,26 @@ class LostTakesTest {
         assertThat(outcome(longPoll)).isInstanceOf(OutcomeUnknownException.class);
     }
 
+    @Test
+    void recoveryPutsBackMessagesThatWaitedForAnEarlierResponse() {
+        replica.applyNext();
+        replica.applyNext();
+        replica.respond(1);
+
+        consumers.restart();
+        consumers.restart();
+        replica.respond(0);
+        while (replica.canCommit()) {
+            replica.commit();
+            replica.applyNext();
+            replica.respond(0);
+        }
+
+        assertThat(outcome(second)).isInstanceOf(OutcomeUnknownException.class);
+        assertThat(replica.history.get(replica.history.size() - 1)).containsExactlyInAnyOrder(1L, 2L);
+        assertThat(replica.queueStats("orders").available(false)).isEqualTo(2);
+    }
+
     private void closeWithoutMajority() {
         consumers.stop(() -> new ClosedException("closed"));
         replica.loseResponses();
