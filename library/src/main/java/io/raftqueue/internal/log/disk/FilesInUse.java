@@ -28,15 +28,14 @@ final class FilesInUse {
 
     /** Compared by identity, so that a check can tell that this process has replaced the file meanwhile. */
     private static final class Entry {
-        /** The inode, or null if the file system has no such key. */
-        final @Nullable Object key;
+        /**
+         * The inode while the file is open for writing, if the file system has such a key. Otherwise it is harmless that a
+         * file is replaced by its copy, and FUSE, FAT and overlay file systems do change the number.
+         */
+        volatile @Nullable Object key;
 
-        /** Since when access has been denied, by {@link System#nanoTime}; null if it is not. */
-        volatile @Nullable Long deniedSince;
-
-        Entry(@Nullable Object key) {
-            this.key = key;
-        }
+        /** Since when the file could not be looked up, by {@link System#nanoTime}; null if it can. */
+        volatile @Nullable Long failingSince;
     }
 
     private final Path directory;
@@ -52,18 +51,29 @@ final class FilesInUse {
     }
 
     /** Call it after the file was opened, created or renamed to this name. */
-    synchronized void add(String name) throws IOException {
+    synchronized void add(String name) {
+        // An old file may be deleted while a reader opens it.
+        if (!changing.contains(name) && !files.containsKey(name) && !Files.notExists(directory.resolve(name))) {
+            files.put(name, new Entry());
+        }
+    }
+
+    /** Call it after the file was opened for writing, and {@link #endWriting} before it is closed. */
+    void beginWriting(String name) {
+        Entry entry = files.get(name);
         try {
-            if (!changing.contains(name) && !files.containsKey(name)) {
-                files.put(name, new Entry(keyOf(name)));
+            if (entry != null) {
+                entry.key = keyOf(name);
             }
-        } catch (NoSuchFileException deletedMeanwhile) {
-            // An old file may be deleted while a reader opens it.
         } catch (IOException e) {
-            if (!PortableFiles.mayBeHeld(directory, e)) {
-                throw e;
-            }
-            files.put(name, new Entry(null));
+            // The checks look the file up again, and report an error that lasts.
+        }
+    }
+
+    void endWriting(String name) {
+        Entry entry = files.get(name);
+        if (entry != null) {
+            entry.key = null;
         }
     }
 
@@ -97,24 +107,27 @@ final class FilesInUse {
 
     private boolean exists(String name, Entry entry) throws IOException {
         try {
+            Object written = entry.key;
             Object key = keyOf(name);
-            entry.deniedSince = null;
-            return entry.key == null || entry.key.equals(key);
+            entry.failingSince = null;
+            return written == null || written.equals(key) || !written.equals(entry.key); // or it was closed meanwhile
         } catch (NoSuchFileException e) {
             return false;
         } catch (IOException e) {
+            if (!keepsFailing(entry)) {
+                return true;
+            }
             if (!PortableFiles.mayBeHeld(directory, e)) {
                 throw e;
             }
-            return !(e instanceof AccessDeniedException && staysDenied(entry));
+            return !(e instanceof AccessDeniedException); // Windows denies access to a deleted file that is still open
         }
     }
 
-    /** Windows denies access to a deleted file that is still open, but briefly also for other reasons. */
-    private static boolean staysDenied(Entry entry) {
+    private static boolean keepsFailing(Entry entry) {
         long now = System.nanoTime();
-        long since = Objects.requireNonNullElse(entry.deniedSince, now);
-        entry.deniedSince = since;
+        long since = Objects.requireNonNullElse(entry.failingSince, now);
+        entry.failingSince = since;
         return now - since > PortableFiles.PATIENCE.toNanos();
     }
 

@@ -56,7 +56,7 @@ public final class NioDirectory implements DiskDirectory {
         }
         try {
             inUse.add(name);
-            return NioFile.openNew(file);
+            return NioFile.openNew(file, inUse);
         } catch (IOException e) {
             delete(name);
             throw DiskErrors.translateOpenError(file, e);
@@ -66,7 +66,7 @@ public final class NioDirectory implements DiskDirectory {
     @Override
     public DiskFile open(String name) throws IOException {
         inUse.add(name);
-        return NioFile.open(path.resolve(name));
+        return NioFile.open(path.resolve(name), inUse);
     }
 
     @Override

@@ -30,20 +30,22 @@ final class NioFile implements DiskFile {
     private static final int MAX_IO_BYTES = 256 << 10;
 
     private final Path path;
+    private final FilesInUse inUse;
     /** Opened at the first write, so that reading needs no write permission. */
     private volatile @Nullable FileChannel writing;
 
     private volatile FileChannel reading;
     private volatile boolean closed;
 
-    private NioFile(Path path, FileChannel reading, @Nullable FileChannel writing) {
+    private NioFile(Path path, FilesInUse inUse, FileChannel reading, @Nullable FileChannel writing) {
         this.path = path;
+        this.inUse = inUse;
         this.reading = reading;
         this.writing = writing;
     }
 
-    static NioFile open(Path path) throws IOException {
-        return new NioFile(path, FileDescriptors.await(() -> channel(path, StandardOpenOption.READ)), null);
+    static NioFile open(Path path, FilesInUse inUse) throws IOException {
+        return new NioFile(path, inUse, FileDescriptors.await(() -> channel(path, StandardOpenOption.READ)), null);
     }
 
     /** Creates an empty file, if possible with mode 0600. */
@@ -52,10 +54,12 @@ final class NioFile implements DiskFile {
     }
 
     /** Opens a new file for reading and writing. Throws at once if the process has too many open files. */
-    static NioFile openNew(Path path) throws IOException {
+    static NioFile openNew(Path path, FilesInUse inUse) throws IOException {
         FileChannel writing = channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
-            return new NioFile(path, channel(path, StandardOpenOption.READ), writing);
+            var file = new NioFile(path, inUse, channel(path, StandardOpenOption.READ), writing);
+            inUse.beginWriting(file.name());
+            return file;
         } catch (IOException e) {
             closeQuietly(writing);
             throw e;
@@ -168,8 +172,11 @@ final class NioFile implements DiskFile {
 
     @Override
     public synchronized void close() {
-        closed = true;
         FileChannel written = writing;
+        if (written != null && !closed) {
+            inUse.endWriting(name());
+        }
+        closed = true;
         if (written != null) {
             closeQuietly(written);
         }
@@ -189,6 +196,7 @@ final class NioFile implements DiskFile {
         if (channel == null) {
             channel = FileDescriptors.await(() -> channel(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
             writing = channel;
+            inUse.beginWriting(name());
         }
         return channel;
     }
