@@ -56,6 +56,9 @@ final class WindowsCommands {
 
     /** Follows the C runtime's rules: backslashes are doubled only before a quote. */
     private static String quote(String argument, String innerQuote) {
-        return '"' + argument.replaceAll("(\\\\*)\"", "$1$1" + Matcher.quoteReplacement(innerQuote)).replaceFirst("(\\\\+)\\z", "$1$1") + '"';
+        return '"'
+                + argument.replaceAll("(\\\\*)\"", "$1$1" + Matcher.quoteReplacement(innerQuote))
+                        .replaceFirst("(\\\\+)\\z", "$1$1")
+                + '"';
     }
 }
