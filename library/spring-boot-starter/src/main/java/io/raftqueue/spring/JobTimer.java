@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One instance's part in turning the ticks of a {@link QueueScheduled} method into messages.
  *
- * <p>A job has one timer: a named, delayed message that holds the cursor of {@link TimerStep}. Whichever instance leases
+ * <p>A job has one timer: a named, delayed message that holds its {@link TimerPosition}. Whichever instance leases
  * it acknowledges it, sends the ticks that are due and sends the next timer, all in one command. So a tick is sent once
  * without relying on a deduplication window, and the timer survives any crash. Runs are separate messages, so a failing
  * one cannot stop it.
@@ -95,24 +95,25 @@ final class JobTimer {
         }
         Collection<Schedule> announced = announced();
         Instant now = clock.instant();
-        Instant cursor = cursor(delivery.payload(), now);
-        TimerStep step = TimerStep.of(announced, cursor, now);
+        TimerPosition position = position(delivery.payload(), now);
+        TimerStep step = position.step(announced, now);
         try {
-            acknowledge(delivery, step);
+            acknowledge(delivery, step, position.after(step, now));
         } catch (QueueFullException e) {
             if (step.ticks().size() < 2) {
                 throw e;
             }
-            acknowledge(delivery, step.firstTickOnly()); // the queue may never have room for all
+            TimerStep first = step.firstTickOnly(); // the queue may never have room for all
+            acknowledge(delivery, first, position.after(first, now));
         }
-        report(cursor, now, step);
+        report(position, now, step);
     }
 
-    private void acknowledge(Delivery<String> timer, TimerStep step) {
+    private void acknowledge(Delivery<String> timer, TimerStep step, TimerPosition reached) {
         SendOptions next = SendOptions.none().name(TIMER).delay(step.delay().plusMillis(1)); // delays are rounded down
         timer.ack(sends -> {
             step.ticks().forEach(tick -> sends.send(runs, tick, RUN));
-            sends.send(timers, step.cursor().toString(), next);
+            sends.send(timers, reached.toString(), next);
         });
     }
 
@@ -131,32 +132,33 @@ final class JobTimer {
         return schedules.values();
     }
 
-    private Instant cursor(String payload, Instant now) {
+    private TimerPosition position(String payload, Instant now) {
         try {
-            return payload.equals(NO_CURSOR) ? now : Instant.parse(payload);
+            return payload.equals(NO_CURSOR) ? TimerPosition.startingAt(now) : TimerPosition.parse(payload);
         } catch (DateTimeParseException e) {
             LOG.warn("the timer of job {} was overwritten, and starts anew: {}", runs.name(), e.getMessage());
-            return now;
+            return TimerPosition.startingAt(now);
         }
     }
 
-    private void report(Instant cursor, Instant now, TimerStep step) {
+    private void report(TimerPosition position, Instant now, TimerStep step) {
         if (step.skipped()) {
             LOG.warn(
                     "job {} missed the ticks between {} and {}",
                     runs.name(),
-                    cursor,
+                    position.startAt(now),
                     step.ticks().get(0));
         }
-        boolean ahead = cursor.isAfter(now.plus(TimerStep.CATCH_UP));
+        boolean ahead = position.isFarAheadOf(now);
         if (ahead && !cursorWasAhead) {
             LOG.error(
-                    "job {} has sent its ticks up to {}, but this instance's clock shows {}: correct the clocks, and"
-                            + " purge queue {} to resume before that time",
+                    "job {} has reached {}, but this instance's clock shows {}: correct the clocks{}",
                     runs.name(),
-                    cursor,
+                    position.cursor(),
                     now,
-                    timers.name());
+                    position.gapAt(now) != null
+                            ? ". It goes on with the ticks that were skipped"
+                            : ", and purge queue " + timers.name() + " to resume before that time");
         }
         cursorWasAhead = ahead;
     }

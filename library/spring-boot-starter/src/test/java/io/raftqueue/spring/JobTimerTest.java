@@ -166,7 +166,45 @@ class JobTimerTest {
     }
 
     @Test
-    void aClockThatWasFarAheadIsReportedAndAPurgeResumesTheJob() throws Exception {
+    void aJobResumesWhenAClockThatWasFarAheadIsCorrected() throws Exception {
+        JobTimer instance = start("@hourly");
+        step(instance, 0);
+        step(instance, 3 * 3_600 + 600);
+        step(instance, 1_000 * 3_600);
+        warnings.collect();
+        for (long seconds = 20; seconds < 5 * 3_600; seconds += 1_800) {
+            step(instance, seconds);
+        }
+        assertThat(sent()).containsExactly(3 * 3_600L, 1_000 * 3_600L, 3_600L, 2 * 3_600L, 4 * 3_600L);
+        assertThat(warnings.lines).singleElement().asString().contains("correct the clocks");
+
+        step(instance, 999 * 3_600);
+        step(instance, 1_000 * 3_600 + 1);
+        step(instance, 1_001 * 3_600);
+        assertThat(sent()).endsWith(4 * 3_600L, 999 * 3_600L, 1_001 * 3_600L);
+    }
+
+    @Test
+    void anInstanceThatIsFarAheadTakesNoTicksFromTheOthers() throws Exception {
+        JobTimer right = start("*/10 * * * * *");
+        JobTimer ahead = start("*/10 * * * * *");
+        step(right, 0);
+        for (long seconds = 100; seconds <= 1_200; seconds += 100) { // each leaves another gap
+            step(ahead, 1_000_000 + seconds);
+            step(right, seconds - 50);
+            step(right, seconds);
+        }
+        List<Long> ticks = runs.browse(1_000).stream()
+                .map(message -> Duration.between(NOON, message.payload()).toSeconds())
+                .toList();
+        assertThat(ticks)
+                .doesNotHaveDuplicates()
+                .filteredOn(tick -> tick < 1_000_000)
+                .hasSize(120);
+    }
+
+    @Test
+    void aJobThatWasCreatedInTheFutureIsReportedAndAPurgeResumesIt() throws Exception {
         JobTimer instance = start("@hourly");
         warnings.collect();
         step(instance, 1_000_000);
