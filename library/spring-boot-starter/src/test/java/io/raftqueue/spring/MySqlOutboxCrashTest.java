@@ -11,6 +11,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SmallJvm;
 import io.raftqueue.spring.Applications.StarterOnly;
 import io.raftqueue.spring.MySqlServer.Product;
 import java.io.IOException;
@@ -115,20 +116,7 @@ class MySqlOutboxCrashTest {
         void start() throws IOException {
             customer = "customer" + ++starts;
             log = directory.resolve(customer + ".log");
-            process = ServerProcess.launch(
-                    List.of(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-XX:+UseSerialGC",
-                            "-Xmx256m",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Shop.class.getName(),
-                            customer,
-                            url,
-                            address),
-                    log);
+            process = SmallJvm.start(Shop.class, log, customer, url, address);
         }
 
         void awaitOrders() {

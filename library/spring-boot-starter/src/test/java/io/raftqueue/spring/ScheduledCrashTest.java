@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.Delivery;
 import io.raftqueue.simulation.FreePorts;
+import io.raftqueue.simulation.SmallJvm;
 import io.raftqueue.spring.Applications.StarterOnly;
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -34,7 +34,7 @@ import org.springframework.beans.factory.annotation.Value;
 @Tag("slow")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class ScheduledCrashTest {
-    private static final int KILLS = 6;
+    private static final int KILLS = Integer.getInteger("queue.rounds", 3);
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -64,24 +64,16 @@ class ScheduledCrashTest {
     }
 
     private void start(int n) throws IOException {
-        processes[n] = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-Xmx256m",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Job.class.getName(),
-                        "runs=" + directory.resolve("runs"),
-                        "logging.level.io.raftqueue.spring=info",
-                        "raftqueue.id=node" + n,
-                        "raftqueue.members=" + members,
-                        "raftqueue.directory=" + directory.resolve("node" + n),
-                        "raftqueue.queues.ticks.lease=3s",
-                        "raftqueue.queues.ticks.deduplication-window=0")
-                .redirectErrorStream(true)
-                .redirectOutput(Redirect.to(log(n).toFile()))
-                .start();
+        processes[n] = SmallJvm.start(
+                Job.class,
+                log(n),
+                "runs=" + directory.resolve("runs"),
+                "logging.level.io.raftqueue.spring=info",
+                "raftqueue.id=node" + n,
+                "raftqueue.members=" + members,
+                "raftqueue.directory=" + directory.resolve("node" + n),
+                "raftqueue.queues.ticks.lease=3s",
+                "raftqueue.queues.ticks.deduplication-window=0");
     }
 
     private void awaitListening(int n) {

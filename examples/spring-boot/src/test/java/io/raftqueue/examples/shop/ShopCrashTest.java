@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.Postgres;
+import io.raftqueue.simulation.SmallJvm;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -89,27 +90,18 @@ class ShopCrashTest {
                     .toList();
             log = directory.resolve(id + "-" + logs.size() + ".log");
             logs.add(log);
-            process = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-XX:+UseSerialGC",
-                            "-Xmx256m",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            LifecycleProbe.class.getName(),
-                            "--server.address=localhost",
-                            "--server.port=" + httpPort,
-                            "--server.tomcat.basedir=" + directory.resolve(id + "-tomcat"),
-                            "--spring.datasource.url=" + postgres.url() + "&ApplicationName=" + id,
-                            "--raftqueue.id=" + id,
-                            "--raftqueue.members=" + String.join(",", members),
-                            "--raftqueue.directory=" + directory.resolve(id),
-                            "--raftqueue.queues.orders.lease=3s",
-                            "--raftqueue.queues.orders.deduplication-window=" + KEY_WINDOW)
-                    .redirectErrorStream(true)
-                    .redirectOutput(log.toFile())
-                    .start();
+            process = SmallJvm.start(
+                    LifecycleProbe.class,
+                    log,
+                    "--server.address=localhost",
+                    "--server.port=" + httpPort,
+                    "--server.tomcat.basedir=" + directory.resolve(id + "-tomcat"),
+                    "--spring.datasource.url=" + postgres.url() + "&ApplicationName=" + id,
+                    "--raftqueue.id=" + id,
+                    "--raftqueue.members=" + String.join(",", members),
+                    "--raftqueue.directory=" + directory.resolve(id),
+                    "--raftqueue.queues.orders.lease=3s",
+                    "--raftqueue.queues.orders.deduplication-window=" + KEY_WINDOW);
         }
 
         void awaitShipping() {
