@@ -183,6 +183,12 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-test</artifactId>
+          <version>${spring-boot.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>io.undertow</groupId>
           <artifactId>undertow-core</artifactId>
           <scope>test</scope>

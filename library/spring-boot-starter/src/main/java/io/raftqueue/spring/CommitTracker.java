@@ -76,7 +76,7 @@ final class CommitTracker {
         if (owner.completed) {
             return current == null ? State.JOINED_AFTER_COMPLETION : State.FOREIGN;
         }
-        return owner.suspended && !isJoinedAgain(owner, holder) ? State.FOREIGN : State.OPEN;
+        return owner.suspended && !isJoinedAgain(owner, holder) && !isChained(owner) ? State.FOREIGN : State.OPEN;
     }
 
     /** Whether a transactional method that began within the other resource's transaction has joined the outer one. */
@@ -87,6 +87,15 @@ final class CommitTracker {
                 && status.getTransaction() instanceof JdbcTransactionObjectSupport transaction
                 && transaction.hasConnectionHolder()
                 && transaction.getConnectionHolder() == holder;
+    }
+
+    /**
+     * Whether the other resource's transaction was begun by a manager that combines several and ends them together, such
+     * as Spring Data's {@code ChainedTransactionManager}. Only such a manager has a status of its own kind.
+     */
+    private static boolean isChained(Marker owner) {
+        TransactionStatus status = innermostMethod();
+        return status != null && status != owner.suspendedIn && !(status instanceof DefaultTransactionStatus);
     }
 
     private static @Nullable TransactionStatus innermostMethod() {

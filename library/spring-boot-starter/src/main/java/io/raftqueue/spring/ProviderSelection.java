@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -47,7 +48,7 @@ final class ProviderSelection implements BeanFactoryPostProcessor {
         List<String> own = Stream.of(beans.getBeanNamesForType(QueueProvider.class, true, false))
                 .filter(name -> registry.containsBeanDefinition(name) && !beans.containsSingleton(name))
                 .toList();
-        if (own.isEmpty()) {
+        if (isChosenByTheTest(own.stream().map(registry::getBeanDefinition).toList())) {
             return;
         }
         for (String name : own) {
@@ -64,6 +65,17 @@ final class ProviderSelection implements BeanFactoryPostProcessor {
                 "raftqueue.temporary is set, so a node that keeps nothing takes the place of {}. Code that injects such a"
                         + " bean by its name or as a RaftQueueClient still reaches its queues",
                 own);
+    }
+
+    /** Whether no provider of the application itself would be injected, such as beside a test's client of a container. */
+    private static boolean isChosenByTheTest(List<BeanDefinition> providers) {
+        return providers.stream().allMatch(ProviderSelection::isOfATest)
+                || providers.stream().anyMatch(provider -> provider.isPrimary() && isOfATest(provider));
+    }
+
+    private static boolean isOfATest(BeanDefinition definition) {
+        return definition instanceof AnnotatedBeanDefinition annotated
+                && annotated.getMetadata().isAnnotated("org.springframework.boot.test.context.TestComponent");
     }
 
     private static RaftNode temporaryNode(ConfigurableListableBeanFactory beans) {

@@ -34,6 +34,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -241,6 +242,20 @@ class HostApplicationTest {
                         .received
                         .take())
                 .isEqualTo("real");
+    }
+
+    @TestConfiguration
+    static class NodeOfTheTest {
+        @Bean
+        RaftNode preparedNode() {
+            return RaftNode.temporary();
+        }
+    }
+
+    @Test
+    void temporaryLeavesTheNodeThatATestDefines() {
+        var test = start(NodeOfTheTest.class, TEMPORARY);
+        assertThat(test.getBean(QueueProvider.class)).isSameAs(test.getBean("preparedNode"));
     }
 
     static class OwnClient extends Orders {

@@ -64,12 +64,15 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.IllegalTransactionStateException;
+import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.interceptor.MatchAlwaysTransactionAttributeSource;
 import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.transaction.support.SimpleTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -395,6 +398,52 @@ class OutboxTest {
         }
         awaitRelayed();
         assertThat(payloads("orders")).containsExactly("joined again", "outer", "joined again", "outer");
+    }
+
+    /** Begins a transaction of each manager and ends them together, as Spring Data's ChainedTransactionManager does. */
+    private record Chain(PlatformTransactionManager outer, PlatformTransactionManager inner)
+            implements PlatformTransactionManager {
+        private static final class Both extends SimpleTransactionStatus {
+            final TransactionStatus outer;
+            final TransactionStatus inner;
+
+            Both(TransactionStatus outer, TransactionStatus inner) {
+                this.outer = outer;
+                this.inner = inner;
+            }
+        }
+
+        @Override
+        public TransactionStatus getTransaction(TransactionDefinition definition) {
+            return new Both(outer.getTransaction(definition), inner.getTransaction(definition));
+        }
+
+        @Override
+        public void commit(TransactionStatus status) {
+            inner.commit(((Both) status).inner);
+            outer.commit(((Both) status).outer);
+        }
+
+        @Override
+        public void rollback(TransactionStatus status) {
+            inner.rollback(((Both) status).inner);
+            outer.rollback(((Both) status).outer);
+        }
+    }
+
+    @Test
+    void aTransactionThatSpansTwoDatabasesSendsIfItCommits() {
+        QueueTemplate queues = start();
+        var other = new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        Consumer<Runnable> inBoth = transactional(new Chain(transactions.getTransactionManager(), other));
+        assertThatThrownBy(() -> inBoth.accept(() -> {
+                    queues.sendOnCommit("orders", "rolled back");
+                    throw new IllegalStateException("declined");
+                }))
+                .hasMessage("declined");
+        inBoth.accept(() -> queues.sendOnCommit("orders", "committed"));
+        awaitRelayed();
+        assertThat(payloads("orders")).containsExactly("committed");
     }
 
     /** Runs work as a {@code @Transactional} method of this manager does. */

@@ -149,7 +149,8 @@ final class WaitingCallers {
             if (caller.decide()) {
                 leave(caller); // first, so that its next request cannot overtake the messages that were offered to it
             }
-            caller.failRegardless(failures.unknown("the JVM " + consumers.backend.supervisor().incident()));
+            caller.failRegardless(
+                    failures.unknown("the JVM " + consumers.backend.supervisor().incident()));
         }
     }
 

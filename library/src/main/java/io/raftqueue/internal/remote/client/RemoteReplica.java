@@ -170,7 +170,8 @@ public final class RemoteReplica implements ClientBackend {
     }
 
     private OverloadedException recoveryException() {
-        return new OverloadedException("not applied: the JVM of " + name + " " + supervisor.incident() + "; retry is safe");
+        return new OverloadedException(
+                "not applied: the JVM of " + name + " " + supervisor.incident() + "; retry is safe");
     }
 
     @Override

@@ -108,8 +108,8 @@ public final class OpenCalls {
     public void failLostCompletions(String incident) {
         for (OpenCall<?> call : open) {
             if (call.caller instanceof CallFuture<?> future && future.isDone()) {
-                future.failDerived(() -> new OutcomeUnknownException("outcome unknown: the JVM of " + node
-                        + " " + incident + " while the result was delivered; it may have been applied"));
+                future.failDerived(() -> new OutcomeUnknownException("outcome unknown: the JVM of " + node + " "
+                        + incident + " while the result was delivered; it may have been applied"));
             }
         }
     }
