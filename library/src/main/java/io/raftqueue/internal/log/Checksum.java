@@ -70,7 +70,7 @@ final class Checksum {
         int product = 0;
         int term = b;
         for (int bits = a; bits != 0; bits <<= 1) {
-            product ^= bits < 0 ? term : 0;
+            product = bits < 0 ? (product ^ term) : product;
             term = (term >>> 1) ^ ((term & 1) == 0 ? 0 : POLYNOMIAL);
         }
         return product;

@@ -41,7 +41,9 @@ public interface EncodedState {
 
     /** Decodes all or the beginning of the state. A state in a file is verified first, and then read in chunks. */
     default <T> T decode(Function<WireReader, T> decoder) {
-        return decoder.apply(new WireReader(FORMAT_NAME, toBuffer().array()));
+        ByteBuffer all = toBuffer();
+        return decoder.apply(new WireReader(
+                FORMAT_NAME, all.remaining(), (offset, target) -> target.put(all.slice(offset, target.remaining()))));
     }
 
     /**

@@ -133,7 +133,9 @@ final class Reclaimer {
     }
 
     private long freeSpace() throws IOException {
-        return parts.disk.usableBytes() - parts.options.watermarkOf(parts.disk.totalBytes());
+        return parts.disk.usableBytes()
+                - parts.options.watermarkOf(parts.disk.totalBytes())
+                - parts.snapshots.spaceForNext();
     }
 
     /**

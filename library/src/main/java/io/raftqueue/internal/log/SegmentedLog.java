@@ -491,7 +491,8 @@ public final class SegmentedLog implements RaftStorage, AutoCloseable {
     public DiskStats disk() {
         try {
             long total = parts.disk.totalBytes();
-            long watermark = parts.options.watermarkOf(total) + parts.reserve.missingBytes();
+            long watermark =
+                    parts.options.watermarkOf(total) + parts.reserve.missingBytes() + parts.snapshots.spaceForNext();
             return new DiskStats(parts.disk.usableBytes(), watermark);
         } catch (IOException e) {
             throw gate.fail("checking the free space", e);

@@ -8,6 +8,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,7 +129,9 @@ record SnapshotFile(
             // The tail is loaded only after the check: by a damaged length, it might include most of the state.
             int stateCrc = StateInFile.scan(file, HEAD_BYTES, stateBytes, (bytes, count) -> {});
             int tailCrc = StateInFile.scan(file, tailStart, tailBytes, (bytes, count) -> {});
-            int upToTail = Checksum.concat(checksum.of(head.array(), 0, HEAD_BYTES), stateCrc, stateBytes);
+            CRC32C headCrc = checksum.start();
+            headCrc.update(head.flip());
+            int upToTail = Checksum.concat((int) headCrc.getValue(), stateCrc, stateBytes);
             ByteBuffer stored = ByteBuffer.allocate(Integer.BYTES);
             file.readFully(stored, tailStart + tailBytes);
             if (stored.getInt(0) != Checksum.concat(upToTail, tailCrc, tailBytes)) {

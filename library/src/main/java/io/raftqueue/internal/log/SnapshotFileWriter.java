@@ -51,7 +51,8 @@ final class SnapshotFileWriter implements AutoCloseable {
 
     private void flush(ByteBuffer buffer) {
         try {
-            append(buffer.array(), 0, buffer.position());
+            int from = buffer.arrayOffset();
+            append(buffer.array(), from, buffer.position());
             forceIfDue();
             buffer.clear();
         } catch (IOException e) {

@@ -88,7 +88,7 @@ final class SnapshotFrameReader {
                 || rest > TransferFormat.MAX_TAIL_BYTES) {
             throw new DamagedFrameException();
         }
-        crc.update(head.array());
+        crc.update(head.flip());
         stateMissing = stateBytes;
         tailBytes = (int) rest + TransferFormat.FRAME_TRAILER_BYTES;
     }

@@ -53,6 +53,15 @@ final class SnapshotStore {
         return newest;
     }
 
+    /**
+     * Returns the disk space to keep free in addition to the watermark. Only the next snapshot lets segments be deleted,
+     * and it is written beside the newest. The {@link DiskReserve} covers a small one.
+     */
+    long spaceForNext() {
+        int bytes = newest.snapshot().state().size();
+        return bytes > parts.options.segmentBytes() ? bytes : 0;
+    }
+
     /** Keeps the file of a snapshot until {@link #release}. Returns false if it is already gone. */
     synchronized boolean retain(long index) {
         if (!isNeeded(index)) {

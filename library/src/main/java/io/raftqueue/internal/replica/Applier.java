@@ -4,6 +4,7 @@ import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.consensus.InternalEntryCodec;
 import io.raftqueue.internal.consensus.Member;
+import io.raftqueue.internal.heap.JvmHeap;
 import io.raftqueue.internal.log.MessageRange;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.queue.ClientCommand;
@@ -31,14 +32,26 @@ final class Applier {
 
     private static final long RECENT_MILLIS = 1_000;
 
+    /** A state below this fraction of the heap is not the reason why the heap is full. */
+    private static final int MIN_BLAMED_DIVISOR = 8;
+
     private final ReplicaCore core;
     private final UUID self;
     private QueueState state = new QueueState();
     private boolean replayed;
 
+    /** The last entry that was stored before this start. */
+    private final long lastStored;
+
+    private final HeapForecast replayForecast;
+    /** Replaces a state that has filled the heap, when nothing can be allocated. */
+    private final QueueState emptyState = new QueueState();
+
     Applier(ReplicaCore core) {
         this.core = core;
         this.self = core.env.self().incarnation();
+        this.lastStored = core.log.lastIndex();
+        this.replayForecast = new HeapForecast("the log", core.log.snapshotIndex(), lastStored);
     }
 
     QueueState state() {
@@ -59,7 +72,7 @@ final class Applier {
     void load(StoredSnapshot snapshot) {
         state = new QueueState(); // the heap may not hold the old state beside the new one
         try {
-            state = snapshot.state().decode(QueueState::restore);
+            state = StateLoader.load(snapshot);
         } catch (MalformedBytesException e) {
             throw incompatibleRelease("the snapshot of entry " + snapshot.index(), e);
         }
@@ -70,13 +83,31 @@ final class Applier {
     /** Applies the next committed entries. {@link #hasBacklog()} reports whether more remain. */
     void apply() {
         if (hasBacklog()) {
-            applyBacklog();
+            try {
+                applyBacklog();
+            } catch (OutOfMemoryError e) {
+                failIfStoredStateIsTooLarge(e);
+                throw e;
+            }
         }
         // A leader knows the commit index only once it has committed an entry of its own term.
         replayed = replayed
                 || (core.consensus.leader() != null
                         && state.appliedIndex() >= core.consensus.knownCommitIndex()
                         && core.log.termAt(state.appliedIndex()) == core.consensus.term());
+    }
+
+    /** The error is fatal in any case. But if stored entries caused it, every restart with this heap would fail too. */
+    private void failIfStoredStateIsTooLarge(OutOfMemoryError error) {
+        long applied = state.appliedIndex();
+        if (applied < lastStored) {
+            long withState = JvmHeap.live();
+            state = emptyState;
+            long others = JvmHeap.live();
+            if (withState - others > JvmHeap.max() / MIN_BLAMED_DIVISOR) {
+                throw replayForecast.failure(applied, withState - others, others, error);
+            }
+        }
     }
 
     private void applyBacklog() {
@@ -86,6 +117,7 @@ final class Applier {
         for (Entry entry : core.log.entries(applied + 1, lastToApply, MAX_BYTES_PER_BATCH)) {
             bytes += entry.payload().length;
             apply(entry);
+            replayForecast.onProgress(entry.index());
         }
         core.reads.onApplied(state.appliedIndex());
         core.forwarded.pump();

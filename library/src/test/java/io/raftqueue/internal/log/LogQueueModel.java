@@ -3,6 +3,7 @@ package io.raftqueue.internal.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.wire.WireReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -52,7 +53,7 @@ final class LogQueueModel {
 
     void load(StoredSnapshot snapshot) {
         queues.clear();
-        queues.putAll(decode(snapshot.state().toBuffer().array()));
+        queues.putAll(decode(snapshot.state().decode(WireReader::getRest)));
         applied = snapshot.index();
     }
 

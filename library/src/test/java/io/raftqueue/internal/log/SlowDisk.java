@@ -22,6 +22,8 @@ final class SlowDisk implements DiskDirectory {
     private final AtomicReference<Delay> next = new AtomicReference<>();
     private final AtomicLong bytesRead = new AtomicLong();
 
+    private volatile boolean skipZeros;
+
     SlowDisk(DiskDirectory disk) {
         this.disk = disk;
     }
@@ -33,6 +35,11 @@ final class SlowDisk implements DiskDirectory {
 
     long bytesRead() {
         return bytesRead.get();
+    }
+
+    /** Leaves holes in snapshot files in place of zeros, so that a huge one takes no space. */
+    void skipZerosOfSnapshots() {
+        skipZeros = true;
     }
 
     private void beforeOperation(String operation) throws IOException {
@@ -151,6 +158,11 @@ final class SlowDisk implements DiskDirectory {
         @Override
         public int write(ByteBuffer source, long position) throws IOException {
             beforeOperation("write " + name());
+            int length = source.remaining();
+            if (skipZeros && name().startsWith("snapshot-") && source.equals(ByteBuffer.allocate(length))) {
+                source.position(source.limit());
+                return length;
+            }
             synchronized (disk) {
                 return file.write(source, position);
             }

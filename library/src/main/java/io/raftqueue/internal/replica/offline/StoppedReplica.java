@@ -13,6 +13,7 @@ import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.replica.LogReplay;
+import io.raftqueue.internal.replica.StateLoader;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,7 @@ public final class StoppedReplica implements AutoCloseable {
     private void apply(boolean salvage) {
         StoredSnapshot snapshot = log.snapshot();
         if (snapshot != null) {
-            state = snapshot.state().decode(QueueState::restore);
+            state = StateLoader.load(snapshot);
         }
         LogReplay replay = new LogReplay(log, state);
         try {

@@ -1,0 +1,48 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.heap.JvmHeap;
+import io.raftqueue.internal.log.EncodedState;
+import io.raftqueue.internal.log.StoredSnapshot;
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.wire.WireReader;
+
+/** Builds the state of a snapshot, or explains how much heap that takes. */
+public final class StateLoader {
+    /** No encoded byte takes more heap than this. If more is missing, the application had filled the heap. */
+    private static final int MAX_HEAP_PER_BYTE = 128;
+
+    private final HeapForecast forecast;
+    private int bytesRead;
+
+    private StateLoader(StoredSnapshot snapshot) {
+        forecast = new HeapForecast(
+                "the snapshot of entry " + snapshot.index(), 0, snapshot.state().size());
+    }
+
+    /**
+     * Decodes the snapshot's state.
+     *
+     * @throws IllegalStateException with the heap that is needed, if the state does not fit
+     */
+    public static QueueState load(StoredSnapshot snapshot) {
+        StateLoader loader = new StateLoader(snapshot);
+        try {
+            return snapshot.state().decode(loader::restore);
+        } catch (OutOfMemoryError e) {
+            long others = JvmHeap.live(); // the incomplete state is garbage now
+            long held = JvmHeap.max() - others;
+            if (held > (long) loader.bytesRead * MAX_HEAP_PER_BYTE) {
+                throw e;
+            }
+            throw loader.forecast.failure(loader.bytesRead, held, others, e);
+        }
+    }
+
+    private QueueState restore(WireReader in) {
+        return QueueState.restore(new WireReader(EncodedState.FORMAT_NAME, in.remaining(), (offset, target) -> {
+            forecast.onProgress(offset);
+            target.put(in.getBytes(target.remaining()));
+            bytesRead = in.position();
+        }));
+    }
+}

@@ -1,0 +1,108 @@
+package io.raftqueue.internal.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.NodeFailedException;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.simulation.ChildJvm;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A node whose stored state does not fit its heap says how much it needs, and starts with that much. */
+@Tag("slow")
+class TooLittleHeapTest {
+    /** Each has a random name, so the state takes about as much as the small heap in any representation. */
+    private static final int MESSAGES = 240_000;
+
+    private static final int NAME_CHARS = 128;
+    private static final String G1 = "-XX:+UseG1GC";
+    private static final String SERIAL = "-XX:+UseSerialGC";
+    /** As in the shipped unit and image. The error cannot be caught then. */
+    private static final String EXIT = "-XX:+ExitOnOutOfMemoryError";
+
+    @TempDir
+    Path directory;
+
+    private static RaftQueue<String> open(Path directory) {
+        return RaftQueue.builder(PayloadCodec.string())
+                .directory(directory.resolve("data"))
+                .standalone()
+                .timeout(Duration.ofSeconds(100))
+                .start();
+    }
+
+    /** Starts the node, and prints the size of its queue or why it failed. */
+    public static final class Restart {
+        private Restart() {}
+
+        public static void main(String[] arguments) {
+            try (RaftQueue<String> queue = open(Path.of(arguments[0]))) {
+                queue.send("after the restart");
+                System.out.println("delayed: " + queue.node().queues().get(0).delayed());
+            } catch (NodeFailedException e) {
+                System.out.println(e.getMessage());
+            }
+        }
+    }
+
+    private void fill(boolean snapshot) {
+        Random random = new Random(1);
+        byte[] name = new byte[NAME_CHARS / 4 * 3];
+        try (RaftQueue<String> queue = open(directory)) {
+            for (int sent = 0; sent < MESSAGES; sent += 1_000) {
+                queue.sendAll(Collections.nCopies(1_000, ""), each -> {
+                    random.nextBytes(name);
+                    return SendOptions.none()
+                            .delay(Duration.ofDays(1))
+                            .name(Base64.getUrlEncoder().encodeToString(name));
+                });
+            }
+            if (snapshot) {
+                queue.node().snapshot().join();
+            }
+        }
+    }
+
+    /** Starts the node with too little heap, and returns the heap that it asks for, in MiB. */
+    private int neededHeap(String... flags) throws Exception {
+        List<String> all = Stream.concat(Stream.of("-Xmx32m"), Stream.of(flags)).toList();
+        String output = ChildJvm.run(Restart.class, directory, all).output();
+        Matcher advice = Pattern.compile("(?s:.*)too little heap for the stored state.* -Xmx(\\d+)m") // the last one
+                .matcher(output);
+        assertThat(advice.lookingAt()).as(output).isTrue();
+        int needed = Integer.parseInt(advice.group(1));
+        assertThat(needed).as(output).isBetween(48, 500);
+        return needed;
+    }
+
+    private void assertStartsWith(int heap) throws Exception {
+        ChildJvm node = ChildJvm.run(Restart.class, directory, List.of("-Xmx" + heap + "m", G1, EXIT));
+        assertThat(node.output()).contains("delayed: " + MESSAGES);
+    }
+
+    @Test
+    void snapshotIsLargerThanTheHeap() throws Exception {
+        fill(true);
+        int caught = neededHeap(G1);
+        int foreseen = Math.min(neededHeap(G1, EXIT), neededHeap(SERIAL, EXIT));
+        assertStartsWith(Math.min(caught, foreseen));
+    }
+
+    @Test
+    void entriesAfterTheSnapshotFillTheHeap() throws Exception {
+        fill(false);
+        assertStartsWith(Math.min(neededHeap(G1), neededHeap(SERIAL, EXIT)));
+    }
+}
