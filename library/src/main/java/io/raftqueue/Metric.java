@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.spi.QueueMetric;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -31,93 +32,6 @@ public final class Metric {
                             + "member cannot keep up",
                     member -> member.lag() < 0 ? Double.NaN : member.lag()));
 
-    private static final List<Kind<QueueStats>> QUEUE_METRICS = List.of(
-            queue("depth", "Ready messages: if it grows, consumers are too slow or not running", QueueStats::depth),
-            queue(
-                    "blocked",
-                    "Ready messages that wait for an earlier message of their group: they are included in"
-                            + " the depth but cannot be delivered yet",
-                    QueueStats::blocked),
-            queue(
-                    "leased",
-                    "Messages currently leased: at 100000 no more are leased, and consumers wait",
-                    QueueStats::leased),
-            queue(
-                    "delayed",
-                    "Delayed messages: they were sent with a delay or are in retry backoff",
-                    QueueStats::delayed),
-            queue(
-                    "dead",
-                    "Dead letters: GET /queues/NAME/messages?state=dead shows the reasons; requeue or " + "delete them",
-                    QueueStats::dead),
-            queue(
-                    "bytes",
-                    "Payload bytes of all messages except dead letters: sends are rejected at the queue's"
-                            + " maxBytes",
-                    QueueStats::bytes),
-            queue(
-                    "in_flight",
-                    "Messages that this node has removed but not yet passed to a caller: slow clients " + "raise it",
-                    QueueStats::inFlight),
-            queue(
-                    "oldest_age_millis",
-                    "Age of the first ready message in milliseconds, by this machine's clock: if it grows, no "
-                            + "consumer is receiving",
-                    QueueStats::oldestAgeMillis),
-            queue("sent_total", "Messages accepted: its rate is the send throughput", QueueStats::sent),
-            queue(
-                    "taken_total",
-                    "Messages removed by receives without a lease: includes those that were returned to " + "the queue",
-                    queue -> queue.taken() + queue.putBack()), // a counter must not decrease
-            queue(
-                    "put_back_total",
-                    "Messages returned to the queue because their receiver was gone: if it grows fast, "
-                            + "clients time out too early",
-                    QueueStats::putBack),
-            queue(
-                    "acknowledged_total",
-                    "Messages acknowledged: its rate is the processing throughput",
-                    QueueStats::acked),
-            queue(
-                    "redelivered_total",
-                    "Redeliveries of leased messages: if it grows fast, workers are failing, crashing or "
-                            + "exceeding their leases",
-                    QueueStats::redelivered),
-            queue(
-                    "failed_total",
-                    "Deliveries that were nacked or rejected, or whose lease expired: if it grows as fast as "
-                            + "deliveries, every handler fails",
-                    QueueStats::failed),
-            queue(
-                    "leases_refused",
-                    "1 if this node refuses leases from the queue because dead letters take too much heap: "
-                            + "requeue or delete some",
-                    queue -> queue.leasesRefused() ? 1 : 0),
-            new Kind<>(
-                    "raftqueue_queue_rate_limit",
-                    false,
-                    "Deliveries per second that the queue's rateLimit allows, or 0 if it has none: a backlog that drains at this rate needs no more workers",
-                    queue -> {
-                        RateLimit limit = queue.settings().rateLimit();
-                        return limit == null
-                                ? 0
-                                : 1000.0 * limit.messages() / limit.period().toMillis();
-                    }),
-            queue(
-                    "dead_lettered_total",
-                    "Messages dead-lettered: they reached the delivery limit, were rejected or expired",
-                    QueueStats::setAside),
-            queue(
-                    "expired_total",
-                    "Messages dropped because their time to live expired: consumers were too slow",
-                    QueueStats::expired),
-            queue("purged_total", "Messages removed manually: by a purge or by id", QueueStats::purged),
-            queue(
-                    "refused_total",
-                    "Messages rejected because the queue was full: add consumers, or raise its "
-                            + "maxMessages or maxBytes",
-                    QueueStats::refused));
-
     private final Kind<?> kind;
     private final List<String> labels;
     private final DoubleSupplier value;
@@ -127,7 +41,7 @@ public final class Metric {
      *
      * @param value returns NaN if the value is unknown
      */
-    private record Kind<S>(String name, boolean counter, String description, ToDoubleFunction<S> value) {
+    record Kind<S>(String name, boolean counter, String description, ToDoubleFunction<S> value) {
         /**
          * @param source returns null if the queue or member no longer exists
          */
@@ -145,8 +59,17 @@ public final class Metric {
         this.value = value;
     }
 
-    private static Kind<QueueStats> queue(String name, String description, ToDoubleFunction<QueueStats> value) {
-        return new Kind<>("raftqueue_queue_" + name, name.endsWith("_total"), description, value);
+    private static Kind<QueueStats> queue(QueueMetric metric, @Nullable RaftNode node) {
+        return new Kind<>(
+                metric.name(),
+                metric.counter(),
+                metric.description(),
+                queue -> metric.reader().read(queue, node));
+    }
+
+    /** Returns the definitions of the metrics that each queue of this node has. */
+    static List<Kind<QueueStats>> queueKinds(@Nullable RaftNode node) {
+        return QueueMetric.ALL.stream().map(metric -> queue(metric, node)).toList();
     }
 
     private static Kind<NodeStatus> node(String name, String description, ToDoubleFunction<NodeStatus> value) {
@@ -206,31 +129,34 @@ public final class Metric {
         NODE_METRICS.forEach(kind -> all.add(kind.of(() -> status, List.of())));
         MEMBER_METRICS.forEach(kind ->
                 status.members().forEach(member -> all.add(kind.of(() -> member, List.of("member", member.id())))));
-        QUEUE_METRICS.forEach(kind ->
-                queues.forEach(queue -> all.add(kind.of(() -> queue, List.of("queue", queue.name())))));
+        queueKinds(null)
+                .forEach(kind ->
+                        queues.forEach(queue -> all.add(kind.of(() -> queue, List.of("queue", queue.name())))));
         return all;
     }
 
-    /**
-     * Returns the node's live metrics that have the given labels.
-     *
-     * @param baselines what the counters of queues count from
-     */
-    static Stream<Metric> of(RaftNode node, List<String> labels, CounterBaselines baselines) {
-        if (labels.isEmpty()) {
-            Supplier<NodeStatus> status = () -> {
-                baselines.tryStart(); // whoever sees a ready node also sees all later changes counted
-                return node.status();
-            };
-            return NODE_METRICS.stream().map(kind -> kind.of(status, labels));
-        }
-        String name = labels.get(1);
-        return labels.get(0).equals("queue")
-                ? QUEUE_METRICS.stream()
-                        .map(kind -> kind.counter()
-                                ? new Metric(kind, labels, () -> baselines.increase(name, kind.value()))
-                                : kind.of(() -> node.queueStats(name), labels))
-                : MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, name), labels));
+    /** Returns the live metrics of the node itself. */
+    static Stream<Metric> ofNode(RaftNode node, CounterBaselines baselines) {
+        Supplier<NodeStatus> status = () -> {
+            baselines.tryStart(); // whoever sees a ready node also sees all later changes counted
+            return node.status();
+        };
+        return NODE_METRICS.stream().map(kind -> kind.of(status, List.of()));
+    }
+
+    static Stream<Metric> ofMember(RaftNode node, String id) {
+        return MEMBER_METRICS.stream().map(kind -> kind.of(() -> member(node, id), List.of("member", id)));
+    }
+
+    /** @param baselines what the counters count from */
+    static Stream<Metric> ofQueue(
+            RaftNode node, String name, List<Kind<QueueStats>> kinds, CounterBaselines baselines) {
+        List<String> labels = List.of("queue", name);
+        Supplier<@Nullable QueueStats> stats = () -> node.queueStats(name);
+        return kinds.stream()
+                .map(kind -> kind.counter()
+                        ? new Metric(kind, labels, () -> baselines.increase(name, kind.value()))
+                        : kind.of(stats, labels));
     }
 
     private static @Nullable MemberStatus member(RaftNode node, String id) {
@@ -247,6 +173,10 @@ public final class Metric {
      * metric is strongly reachable until it is removed, so the registry may hold it weakly. Counters start at 0, when this
      * method is called or, if that is later, when the node becomes ready.
      *
+     * <p>A registry needs about 20 KB for the metrics of a queue. So they are registered for 5 queues per MiB of the
+     * maximum heap, and for at least 1,000. Further queues get only the gauges
+     * that report refusals for lack of heap, and a warning is logged.
+     *
      * @param register registers a metric and returns the registry's handle for it. Called during this method, and later
      *     on one of the node's threads
      * @param remove receives that handle when the queue or member is removed
@@ -254,7 +184,7 @@ public final class Metric {
      */
     public static <M> Runnable follow(
             RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
-        var binding = new MetricsBinding<M>(node, register, remove);
+        var binding = new MetricsBinding<M>(node, register, remove, MetricsBinding.defaultLimit());
         node.addListener(binding);
         binding.baselines.start();
         binding.sync();

@@ -1,25 +1,55 @@
 package io.raftqueue;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.spi.QueueChanges;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Keeps an application's metrics registry in sync with a node. See {@link Metric#follow}. */
 final class MetricsBinding<M> implements NodeListener {
+    private static final Logger LOG = LoggerFactory.getLogger(Metric.class);
+
+    /** The maximum number of queues in earlier releases, which registered every metric. */
+    private static final int MIN_LIMIT = 1_000;
+
+    private static final int QUEUES_PER_MIB = 5;
+
     final CounterBaselines baselines;
     private final RaftNode node;
     private final Function<? super Metric, ? extends M> register;
     private final Consumer<? super M> remove;
+    private final int limit;
+    private final List<Metric.Kind<QueueStats>> allKinds;
+    private final List<Metric.Kind<QueueStats>> refusalKinds;
 
-    /** Keyed by labels. */
     @GuardedBy("this")
-    private final Map<List<String>, List<Registered<M>>> registered = new HashMap<>();
+    private final List<Registered<M>> ofNode = new ArrayList<>();
+
+    @GuardedBy("this")
+    private final Map<String, List<Registered<M>>> ofMembers = new HashMap<>();
+
+    @GuardedBy("this")
+    private final Map<String, List<Registered<M>>> ofQueues = new HashMap<>();
+
+    /** The queues beyond the limit, oldest first. They get their other metrics when queues are deleted. */
+    @GuardedBy("this")
+    private final Set<String> reduced = new LinkedHashSet<>();
+
+    @GuardedBy("this")
+    private long version;
+
+    @GuardedBy("this")
+    private boolean warned;
 
     @GuardedBy("this")
     private boolean closed;
@@ -29,49 +59,118 @@ final class MetricsBinding<M> implements NodeListener {
      */
     private record Registered<M>(Metric metric, M meter) {}
 
-    MetricsBinding(RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove) {
+    /** @param limit the number of queues that get all metrics */
+    MetricsBinding(
+            RaftNode node, Function<? super Metric, ? extends M> register, Consumer<? super M> remove, int limit) {
         this.node = node;
         this.baselines = new CounterBaselines(node);
         this.register = register;
         this.remove = remove;
+        this.limit = limit;
+        this.allKinds = Metric.queueKinds(node);
+        this.refusalKinds = allKinds.stream()
+                .filter(kind -> kind.name().endsWith("_refused"))
+                .toList();
+    }
+
+    /** Returns a limit at which a typical registry takes a tenth of the heap. */
+    static int defaultLimit() {
+        long fitting = QUEUES_PER_MIB * (Runtime.getRuntime().maxMemory() >> 20);
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_LIMIT, fitting));
     }
 
     synchronized void sync() {
         if (closed) {
             return;
         }
-        Set<List<String>> current = new HashSet<>();
-        current.add(List.of());
-        node.status().members().forEach(member -> current.add(List.of("member", member.id())));
-        for (QueueStats queue : node.queues()) {
-            current.add(List.of("queue", queue.name()));
-            if (!registered.containsKey(List.of("queue", queue.name()))) {
-                baselines.onAdded(queue);
+        if (ofNode.isEmpty()) {
+            add(ofNode, Metric.ofNode(node, baselines));
+        }
+        syncMembers();
+        syncQueues();
+    }
+
+    @GuardedBy("this")
+    private void syncMembers() {
+        List<String> members =
+                node.status().members().stream().map(MemberStatus::id).toList();
+        for (String id : List.copyOf(ofMembers.keySet())) {
+            if (!members.contains(id)) {
+                removeAll(ofMembers.remove(id));
             }
         }
-        retainOnly(current);
-        for (List<String> labels : current) {
-            if (!registered.containsKey(labels)) {
-                List<Registered<M>> added = new ArrayList<>();
-                registered.put(labels, added); // added first, so that a partial registration is cleaned up too
-                Metric.of(node, labels, baselines)
-                        .forEach(metric -> added.add(new Registered<>(metric, register.apply(metric))));
+        for (String id : members) {
+            if (!ofMembers.containsKey(id)) {
+                add(ofMembers.computeIfAbsent(id, unused -> new ArrayList<>()), Metric.ofMember(node, id));
             }
         }
     }
 
     @GuardedBy("this")
-    private void retainOnly(Set<List<String>> labels) {
-        registered.entrySet().removeIf(entry -> {
-            if (labels.contains(entry.getKey())) {
-                return false;
+    private void syncQueues() {
+        QueueChanges changes = QueueChanges.since(node, version);
+        for (String queue : changes.deletedOf(ofQueues.keySet())) {
+            removeAll(ofQueues.remove(queue));
+            reduced.remove(queue);
+            baselines.onRemoved(queue);
+        }
+        while (!reduced.isEmpty() && hasRoom()) {
+            String queue = reduced.iterator().next();
+            reduced.remove(queue);
+            addQueue(
+                    queue,
+                    allKinds.stream()
+                            .filter(kind -> !refusalKinds.contains(kind))
+                            .toList());
+        }
+        for (QueueStats queue : changes.changed()) {
+            if (!ofQueues.containsKey(queue.name())) {
+                baselines.onAdded(queue);
+                boolean fits = hasRoom();
+                if (!fits) {
+                    reduce(queue.name());
+                }
+                addQueue(queue.name(), fits ? allKinds : refusalKinds);
             }
-            entry.getValue().forEach(metric -> remove.accept(metric.meter()));
-            if (entry.getKey().indexOf("queue") == 0) {
-                baselines.onRemoved(entry.getKey().get(1));
-            }
-            return true;
-        });
+        }
+        version = changes.version();
+    }
+
+    @GuardedBy("this")
+    private boolean hasRoom() {
+        return ofQueues.size() - reduced.size() < limit;
+    }
+
+    @GuardedBy("this")
+    private void reduce(String queue) {
+        reduced.add(queue);
+        if (!warned) {
+            warned = true;
+            LOG.warn(
+                    "the metrics of more than {} queues would take too much heap: {} and further queues get only the"
+                            + " gauges for refused sends and leases; give this JVM more heap, or scrape GET /metrics",
+                    limit,
+                    queue);
+        }
+    }
+
+    @GuardedBy("this")
+    private void addQueue(String queue, List<Metric.Kind<QueueStats>> kinds) {
+        add(
+                ofQueues.computeIfAbsent(queue, unused -> new ArrayList<>()),
+                Metric.ofQueue(node, queue, kinds, baselines));
+    }
+
+    /** The list is already in its map, so that a partial registration is cleaned up too. */
+    private void add(List<Registered<M>> to, Stream<Metric> metrics) {
+        metrics.forEach(metric -> to.add(new Registered<>(metric, register.apply(metric))));
+    }
+
+    private void removeAll(@Nullable List<Registered<M>> metrics) {
+        if (metrics != null) {
+            metrics.forEach(metric -> remove.accept(metric.meter()));
+            metrics.clear();
+        }
     }
 
     @Override
@@ -88,6 +187,8 @@ final class MetricsBinding<M> implements NodeListener {
         closed = true;
         baselines.close();
         node.removeListener(this);
-        retainOnly(Set.of());
+        removeAll(ofNode);
+        ofMembers.values().forEach(this::removeAll);
+        ofQueues.values().forEach(this::removeAll);
     }
 }

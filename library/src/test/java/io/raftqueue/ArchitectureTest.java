@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
@@ -281,6 +282,7 @@ class ArchitectureTest {
                         "io.raftqueue.codec..",
                         INTERNAL + "text..",
                         INTERNAL + "settings..",
+                        INTERNAL + "spi..",
                         "org.slf4j.."),
                 rule(
                         "io.raftqueue.http..",
@@ -312,6 +314,7 @@ class ArchitectureTest {
                         INTERNAL + "queue..",
                         INTERNAL + "spi..",
                         INTERNAL + "text..",
+                        INTERNAL + "wire..",
                         "com.fasterxml.jackson..",
                         "org.slf4j.."),
                 rule(
@@ -344,6 +347,7 @@ class ArchitectureTest {
                         HTTP + "..",
                         "io.raftqueue.codec..",
                         INTERNAL + "access..",
+                        INTERNAL + "lifecycle..",
                         INTERNAL + "queue..",
                         INTERNAL + "remote..",
                         INTERNAL + "settings..",
@@ -374,11 +378,20 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
+    /** The metrics report what the released records cannot carry, so they may also use the SPI. */
     @Test
     void onlyBuildersDependOnInternalPackages() {
+        DescribedPredicate<JavaClass> metrics = belongToAnyOf(Metric.class, MetricsBinding.class);
+        noClasses()
+                .that(metrics)
+                .should()
+                .dependOnClassesThat(resideInAPackage("io.raftqueue..")
+                        .and(DescribedPredicate.not(resideInAnyPackage(API, INTERNAL + "spi.."))))
+                .check(CLASSES);
         noClasses()
                 .that()
                 .resideInAPackage(API)
+                .and(DescribedPredicate.not(metrics))
                 .and(DescribedPredicate.not(simpleNameEndingWith("Builder")))
                 .and(DescribedPredicate.not(simpleNameEndingWith("NodeDirectory")))
                 .should()

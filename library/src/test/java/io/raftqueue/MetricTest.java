@@ -82,6 +82,27 @@ class MetricTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void queuesBeyondTheLimitReportOnlyRefusalsUntilThereIsRoom() throws Exception {
+        try (RaftNode node = RaftNode.temporary()) {
+            node.queue("first", PayloadCodec.string()).send("a");
+            node.queue("second", PayloadCodec.string()).send("a");
+            var binding = new MetricsBinding<>(node, this::register, registry::remove, 1);
+            binding.sync();
+            assertThat(registry)
+                    .containsKeys(
+                            "raftqueue_queue_depth[queue, first]", "raftqueue_queue_leases_refused[queue, second]")
+                    .doesNotContainKey("raftqueue_queue_depth[queue, second]");
+
+            node.deleteQueue("first").join();
+            binding.sync();
+            assertThat(current()).isEqualTo(names(node));
+            binding.close();
+            assertThat(registry).isEmpty();
+        }
+    }
+
     private Map<String, Boolean> current() {
         return registry.entrySet().stream()
                 .collect(Collectors.toMap(

@@ -6,6 +6,8 @@ import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.management.MBeanAttributeInfo;
 import javax.management.MBeanException;
 import javax.management.MBeanInfo;
@@ -18,15 +20,20 @@ import org.jspecify.annotations.Nullable;
 
 /** An MXBean that takes its descriptions from the {@link Description} annotations of its interface. */
 final class DescribedBean extends StandardEmitterMBean {
+    /** By interface. Each takes over 10 KB and a millisecond to build, so all beans of a kind share one. */
+    private static final Map<Class<?>, MBeanInfo> INFOS = new ConcurrentHashMap<>();
 
     <B> DescribedBean(B bean, Class<B> type, NotificationBroadcasterSupport notifications) {
         super(bean, type, true, notifications);
     }
 
-    /** Sorts attributes and operations by name, because reflection order is arbitrary and consoles do not sort. */
     @Override
     public MBeanInfo getMBeanInfo() {
-        MBeanInfo info = super.getMBeanInfo();
+        return INFOS.computeIfAbsent(getMBeanInterface(), type -> sorted(super.getMBeanInfo()));
+    }
+
+    /** Sorts attributes and operations by name, because reflection order is arbitrary and consoles do not sort. */
+    private static MBeanInfo sorted(MBeanInfo info) {
         MBeanAttributeInfo[] attributes = info.getAttributes();
         MBeanOperationInfo[] operations = info.getOperations();
         Arrays.sort(attributes, Comparator.comparing(MBeanAttributeInfo::getName));

@@ -4,6 +4,7 @@ import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeFigure;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.NodeInternals;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +113,7 @@ record NodeBean(RaftNode node) implements NodeMXBean {
 
     @Override
     public int getQueueCount() {
-        return node.queues().size();
+        return NodeInternals.queueCount(node);
     }
 
     @Override

@@ -3,14 +3,15 @@ package io.raftqueue.jmx;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.QueueChanges;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
+import javax.management.MBeanNotificationInfo;
 import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +26,8 @@ public final class NodeBeans implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeBeans.class);
 
     private static final long SYNC_DELAY_MILLIS = 200;
+    private static final MBeanNotificationInfo QUEUE_FULL =
+            NotificationSender.info("queue.full", "A send was rejected because the queue is at its limit");
 
     private final RaftNode node;
     private final Registry registry = new Registry();
@@ -40,6 +43,10 @@ public final class NodeBeans implements AutoCloseable {
 
     @GuardedBy("this")
     private @Nullable ObjectName name;
+
+    /** The version of the queues at the last sync. */
+    @GuardedBy("this")
+    private long version;
 
     @GuardedBy("this")
     private boolean closed;
@@ -72,16 +79,7 @@ public final class NodeBeans implements AutoCloseable {
         }
         node.addListener(events);
         syncQueues();
-        var unused = scheduler.scheduleWithFixedDelay(this::sampleRates, 1, 1, TimeUnit.SECONDS);
-    }
-
-    private synchronized void sampleRates() {
-        try {
-            queues.values().forEach(registration -> registration.bean().sampleRates());
-        } catch (RuntimeException
-                | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
-            LOG.warn("could not sample the queue rates; retrying in a second", e);
-        }
+        var unused = scheduler.scheduleWithFixedDelay(this::syncQueues, 1, 1, TimeUnit.SECONDS);
     }
 
     /** Debounces the sync to a few times a second, so that short-lived queues are never registered. */
@@ -91,34 +89,44 @@ public final class NodeBeans implements AutoCloseable {
         }
     }
 
+    /** Registers and unregisters beans, and samples the rates of the queues that changed. */
     private synchronized void syncQueues() {
         syncScheduled.set(false); // clear first, because the code below may miss later changes
         if (closed || name == null) {
             return;
         }
-        Set<String> existing = node.queues().stream().map(QueueStats::name).collect(Collectors.toSet());
-        queues.forEach((queue, registration) -> {
-            if (!existing.contains(queue)) {
-                registry.unregister(registration.name());
-            }
-        });
-        queues.keySet().retainAll(existing);
-        for (String queue : existing) {
-            if (!queues.containsKey(queue)) {
-                registerQueue(queue, queueName(name, queue));
-            }
+        try {
+            apply(QueueChanges.since(node, version), name);
+        } catch (RuntimeException
+                | Error e) { // such as a transient OutOfMemoryError; throwing would cancel the periodic task
+            LOG.warn("could not update the queue beans; retrying in a second", e);
         }
     }
 
     @GuardedBy("this")
+    private void apply(QueueChanges changes, ObjectName nodeName) {
+        for (String queue : changes.deletedOf(queues.keySet())) {
+            registry.unregister(Objects.requireNonNull(queues.remove(queue)).name());
+        }
+        for (QueueStats queue : changes.changed()) {
+            if (!queues.containsKey(queue.name())) {
+                registerQueue(queue.name(), queueName(nodeName, queue.name()));
+            }
+            Registration registration = queues.get(queue.name());
+            if (registration != null) {
+                registration.bean().sampleRates(queue);
+            }
+        }
+        version = changes.version();
+    }
+
+    @GuardedBy("this")
     private void registerQueue(String queue, String beanName) {
-        var sender = new NotificationSender(
-                queue, NotificationSender.info("queue.full", "A send was rejected because the queue is at its limit"));
+        var sender = new NotificationSender(queue, QUEUE_FULL);
         var bean = new QueueBean(node, queue);
         ObjectName registered = registry.register(new DescribedBean(bean, QueueMXBean.class, sender), beanName);
         if (registered != null) {
             sender.setSource(registered);
-            bean.sampleRates();
             queues.put(queue, new Registration(registered, bean, sender));
         }
     }

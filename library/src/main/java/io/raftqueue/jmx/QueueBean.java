@@ -26,7 +26,6 @@ final class QueueBean implements QueueMXBean {
 
     private final RaftNode node;
     private final String name;
-    private final RaftQueue<EncodedMessage> queue;
     private final Rate sendRate = new Rate();
     private final Rate takeRate = new Rate();
     private final Rate ackRate = new Rate();
@@ -34,14 +33,19 @@ final class QueueBean implements QueueMXBean {
     QueueBean(RaftNode node, String name) {
         this.node = node;
         this.name = name;
-        this.queue = node.queue(name, PayloadCodec.raw());
     }
 
-    /** Samples the counters for the rates. Call every second. */
-    void sampleRates() {
-        getSentPerSecond();
-        getTakenPerSecond();
-        getAcknowledgedPerSecond();
+    /** Returns a new handle. Keeping one would cost more memory than the rest of the bean. */
+    private RaftQueue<EncodedMessage> queue() {
+        return node.queue(name, PayloadCodec.raw());
+    }
+
+    /** Samples the counters for the rates. Call within a second of each change. */
+    void sampleRates(QueueStats stats) {
+        long now = System.nanoTime();
+        sendRate.sample(now, stats.sent());
+        takeRate.sample(now, stats.taken() + stats.putBack());
+        ackRate.sample(now, stats.acked());
     }
 
     /** Returns a stat of the queue, or 0 if the queue was deleted and the bean is not yet unregistered. */
@@ -208,10 +212,10 @@ final class QueueBean implements QueueMXBean {
         }
         return PlainErrors.call(() -> {
             List<MessageRow> rows = new ArrayList<>();
-            List<MessageStatus<EncodedMessage>> next = queue.inspect(states, 0, 1);
+            List<MessageStatus<EncodedMessage>> next = queue().inspect(states, 0, 1);
             while (!next.isEmpty() && rows.size() < n) {
                 rows.add(MessageRow.of(next.get(0)));
-                next = queue.inspect(states, next.get(0).message().id() + 1, 1);
+                next = queue().inspect(states, next.get(0).message().id() + 1, 1);
             }
             return rows;
         });
@@ -219,7 +223,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public String requeue(long id) {
-        if (!PlainErrors.call(() -> queue.deadLetters().requeue(id))) {
+        if (!PlainErrors.call(() -> queue().deadLetters().requeue(id))) {
             throw new IllegalArgumentException(
                     "message " + id + " is not a dead letter of queue " + name + ": browseDead shows them");
         }
@@ -228,12 +232,12 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public int requeueAll() {
-        return PlainErrors.call(() -> queue.deadLetters().requeueFirst(Integer.MAX_VALUE));
+        return PlainErrors.call(() -> queue().deadLetters().requeueFirst(Integer.MAX_VALUE));
     }
 
     @Override
     public String release(long id) {
-        if (!PlainErrors.call(() -> queue.release(id))) {
+        if (!PlainErrors.call(() -> queue().release(id))) {
             throw new IllegalArgumentException(
                     "message " + id + " of queue " + name + " is neither delayed nor leased: browse shows the states");
         }
@@ -242,7 +246,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public List<String> consumers() {
-        return PlainErrors.call(queue::consumers).stream()
+        return PlainErrors.call(queue()::consumers).stream()
                 .map(consumer -> Objects.requireNonNullElse(consumer.name(), "unnamed") + " through "
                         + Objects.requireNonNullElse(consumer.member(), "a removed member") + ": " + consumer.leased()
                         + " leased, from message " + consumer.firstId())
@@ -251,7 +255,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public String delete(long id) {
-        if (!PlainErrors.call(() -> queue.delete(id))) {
+        if (!PlainErrors.call(() -> queue().delete(id))) {
             throw new IllegalArgumentException(
                     "message " + id + " was not deleted from queue " + name + ": it does not exist, or it is leased");
         }
@@ -260,12 +264,12 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long purge() {
-        return PlainErrors.call(queue::purge);
+        return PlainErrors.call(queue()::purge);
     }
 
     @Override
     public long purgeDead() {
-        return PlainErrors.call(queue.deadLetters()::purge);
+        return PlainErrors.call(queue().deadLetters()::purge);
     }
 
     @Override
@@ -290,7 +294,7 @@ final class QueueBean implements QueueMXBean {
     @Override
     public MessageRow find(String name) {
         return PlainErrors.call(() -> {
-            MessageStatus<EncodedMessage> found = queue.find(name);
+            MessageStatus<EncodedMessage> found = queue().find(name);
             if (found == null) {
                 throw new IllegalArgumentException("queue " + this.name + " has no message named " + name);
             }
@@ -300,7 +304,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public String cancel(String name) {
-        Cancellation result = PlainErrors.call(() -> queue.cancel(name));
+        Cancellation result = PlainErrors.call(() -> queue().cancel(name));
         String leased = result.leasedId() == 0
                 ? ""
                 : "; message " + result.leasedId() + " of that name is leased, and was left alone";

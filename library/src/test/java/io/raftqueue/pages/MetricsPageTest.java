@@ -8,6 +8,8 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.http.monitoring.PrometheusExporter;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** The monitoring page lists exactly the metrics of {@code GET /metrics}, with their types. */
@@ -31,8 +33,8 @@ class MetricsPageTest {
             node.queue("orders", PayloadCodec.string()).send("a");
             await().until(() -> !node.queues().isEmpty());
             // Rendered directly, because a server reports unprepared requests only during a migration to TLS.
-            String exposed =
-                    new PrometheusExporter(node.status(), node.queues(), Map.of(200, 1L), Map.of("plain", 0L)).text();
+            String exposed = new PrometheusExporter(node, Map.of(200, 1L), Map.of("plain", 0L))
+                    .pieces(List.of(node.queues())).stream().map(Supplier::get).collect(Collectors.joining());
 
             assertThat(exposed.lines().filter(line -> line.startsWith(TYPE)).map(line -> line.substring(TYPE.length())))
                     .containsExactlyInAnyOrderElementsOf(documented);

@@ -43,7 +43,7 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
 
         /** Returns 0 if the node's release lacks the metric. */
         long queueMetric(String name, String queue) {
-            return (long) Math.max(0, metric("queue_" + name + "{queue=\"" + queue + "\"}"));
+            return (long) Math.max(0, metric(series(name, queue)));
         }
     }
 
@@ -98,13 +98,39 @@ record ClusterView(JsonNode members, JsonNode stats, JsonNode queues, Map<String
     private static Node fetchNode(NodeClient client, ServerAddress node, String overview) {
         try {
             String notReady = StatusCommand.notReady(client.get(node, "/readyz"));
-            JsonNode problems = client.get(node, overview).json().path("troubles");
-            return node(notReady, client.get(node, "/metrics").body(), problems);
+            JsonNode found = client.get(node, overview).json();
+            // The metrics of many queues are megabytes, so they are fetched only from a release that has no other
+            // source.
+            return isSufficient(found)
+                    ? node(notReady, found)
+                    : node(notReady, client.get(node, "/metrics").body(), found.path("troubles"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
             throw new IllegalStateException("the request to " + node + " was interrupted", e);
         }
+    }
+
+    private static boolean isSufficient(JsonNode overview) {
+        JsonNode first = overview.path("queues").path(0);
+        return overview.has("release") && overview.has("figures") && (first.isMissingNode() || first.has("failed"));
+    }
+
+    static Node node(@Nullable String notReady, JsonNode overview) {
+        var values = new HashMap<String, Double>();
+        overview.path("figures")
+                .properties()
+                .forEach(figure -> values.put(figure.getKey(), figure.getValue().asDouble()));
+        for (JsonNode queue : overview.path("queues")) {
+            String name = queue.path("name").asText();
+            values.put(series("blocked", name), queue.path("blocked").asDouble());
+            values.put(series("failed_total", name), queue.path("failed").asDouble());
+        }
+        return new Node(overview.path("release").asText(""), notReady, values, overview.path("troubles"));
+    }
+
+    private static String series(String metric, String queue) {
+        return "queue_" + metric + "{queue=\"" + queue + "\"}";
     }
 
     /**

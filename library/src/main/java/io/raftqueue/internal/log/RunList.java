@@ -99,7 +99,7 @@ final class RunList {
         }
         WireWriter out = packing;
         if (out == null) {
-            out = new WireWriter(GROUPS_PER_CHUNK * 3);
+            out = new WireWriter(chunkCount == 0 ? 16 : GROUPS_PER_CHUNK * 3); // most queues have few runs
             packing = out;
             packed = 0;
             if (chunkCount == chunks.length) {

@@ -38,11 +38,13 @@ final class ListenerRelay implements NodeListener {
     private final Clock clock;
     private final Consumer<Throwable> whenFailed;
     private final ConcurrentMap<String, Long> lastQueueFullNanos = new ConcurrentHashMap<>();
+    private volatile long sweptNanos;
 
     /** Calls {@code whenFailed} on the backend's thread before any listener is notified of a failure. */
     ListenerRelay(List<NodeListener> listeners, ThreadFactory threads, Clock clock, Consumer<Throwable> whenFailed) {
         this.threads = threads;
         this.clock = clock;
+        this.sweptNanos = clock.nanoTime();
         this.whenFailed = whenFailed;
         listeners.forEach(this::add);
     }
@@ -126,8 +128,10 @@ final class ListenerRelay implements NodeListener {
         long now = clock.nanoTime();
         Long last = lastQueueFullNanos.get(queue);
         if (last == null || now - last >= QUEUE_FULL_INTERVAL_NANOS) {
-            // Do not leak entries for deleted queues.
-            lastQueueFullNanos.values().removeIf(reportedAt -> now - reportedAt >= QUEUE_FULL_INTERVAL_NANOS);
+            if (now - sweptNanos >= QUEUE_FULL_INTERVAL_NANOS) { // do not leak entries for deleted queues
+                sweptNanos = now;
+                lastQueueFullNanos.values().removeIf(reportedAt -> now - reportedAt >= QUEUE_FULL_INTERVAL_NANOS);
+            }
             lastQueueFullNanos.put(queue, now);
             dispatchCoalesced("full " + queue, listener -> listener.queueFull(queue));
         }

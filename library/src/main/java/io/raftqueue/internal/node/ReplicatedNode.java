@@ -50,12 +50,14 @@ import io.raftqueue.internal.replica.ClusterMember;
 import io.raftqueue.internal.replica.QueueBackend;
 import io.raftqueue.internal.replica.runtime.Replica;
 import io.raftqueue.internal.replica.runtime.Timing;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RequestViews;
 import io.raftqueue.internal.spi.WorkerControl;
@@ -67,6 +69,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -360,19 +363,42 @@ public final class ReplicatedNode
 
     @Override
     public List<QueueStats> queues() {
-        return backend.allQueueStats().stream()
-                .map(this::stats)
+        return stats(backend.allQueueStats())
                 .sorted(Comparator.comparing(QueueStats::name))
                 .toList();
     }
 
     @Override
-    public @Nullable QueueStats queueStats(String name) {
-        ReplicatedQueueStats stats = backend.queueStats(name);
-        return stats == null ? null : stats(stats);
+    public int queueCount() {
+        QueueStatsTable table = member == null ? null : member.queueStatsTable();
+        return table == null ? -1 : table.size();
     }
 
-    private QueueStats stats(ReplicatedQueueStats stats) {
+    @Override
+    public @Nullable QueueChanges queueChanges(long version) {
+        QueueStatsTable table = member == null ? null : member.queueStatsTable();
+        if (table == null) {
+            return null;
+        }
+        QueueStatsTable.Changes changes = table.changesSince(version);
+        return new QueueChanges(
+                changes.version(), stats(changes.changed()).toList(), changes.deleted(), changes.complete());
+    }
+
+    @Override
+    public @Nullable QueueStats queueStats(String name) {
+        ReplicatedQueueStats stats = backend.queueStats(name);
+        return stats == null ? null : stats(stats, SettingValues.toPublic(stats.settings()));
+    }
+
+    /** Queues with equal settings share them, which halves the size of a long list. */
+    private Stream<QueueStats> stats(List<ReplicatedQueueStats> queues) {
+        Map<ReplicatedQueueStats.Settings, QueueSettings> shared = new HashMap<>();
+        return queues.stream()
+                .map(queue -> stats(queue, shared.computeIfAbsent(queue.settings(), SettingValues::toPublic)));
+    }
+
+    private QueueStats stats(ReplicatedQueueStats stats, QueueSettings settings) {
         // A server of 0.2.0 reports no send time while all ready messages are blocked.
         long sentAt = stats.headSentAtMillis();
         long age = stats.depth() == 0 || sentAt == 0 ? 0 : Math.max(0, clock.currentTimeMillis() - sentAt);
@@ -395,7 +421,7 @@ public final class ReplicatedNode
                 stats.purged(),
                 stats.putBack(),
                 stats.refused(),
-                SettingValues.toPublic(stats.settings()),
+                settings,
                 stats.deliveries().failed(),
                 member != null && member.refusesLeases(stats));
     }

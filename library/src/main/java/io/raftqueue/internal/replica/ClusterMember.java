@@ -3,6 +3,7 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.tls.NodeTls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,6 +20,11 @@ public interface ClusterMember {
 
     /** Returns the id of this node's cluster, or null if it has none yet. Cheap, and never blocks. */
     default @Nullable UUID clusterId() {
+        return null;
+    }
+
+    /** Returns the stats of the queues with their changes, or null if this member does not track changes. */
+    default @Nullable QueueStatsTable queueStatsTable() {
         return null;
     }
 

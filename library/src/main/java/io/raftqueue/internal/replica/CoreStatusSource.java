@@ -11,7 +11,6 @@ import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.status.LatencyHistogram;
 import io.raftqueue.internal.replica.status.PublishedStatus;
@@ -164,8 +163,8 @@ final class CoreStatusSource implements StatusSource {
     }
 
     @Override
-    public List<ReplicatedQueueStats> queues() {
-        return core.stateWatcher.all();
+    public long queueDepth() {
+        return core.stateWatcher.table().depth();
     }
 
     @Override

@@ -335,7 +335,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
 
     @Override
     public boolean storesNothing() {
-        return stateWatcher.all().isEmpty();
+        return stateWatcher.table().size() == 0;
     }
 
     /** Whether committed entries remain to be applied: if so, call {@link #endOfBatch} again. */

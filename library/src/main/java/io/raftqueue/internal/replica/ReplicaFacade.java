@@ -19,6 +19,7 @@ import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.time.Clock;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -82,6 +83,10 @@ public final class ReplicaFacade {
 
     public List<ReplicatedQueueStats> allQueueStats() {
         return core.stateWatcher.all();
+    }
+
+    public QueueStatsTable queueStatsTable() {
+        return core.stateWatcher.table();
     }
 
     public boolean refusesLeases(String queue) {

@@ -3,9 +3,9 @@ package io.raftqueue.internal.replica;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class StateWatcher extends BodyIndexUpdater {
     private final ReplicaEvents events;
     private final TakeLedger takes;
-    private final Map<String, ReplicatedQueueStats> statsByQueue = new ConcurrentSkipListMap<>();
+    private final QueueStatsTable table = new QueueStatsTable();
 
     private volatile long secret;
 
@@ -29,7 +29,7 @@ final class StateWatcher extends BodyIndexUpdater {
     @Override
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
-        statsByQueue.remove(queue);
+        table.remove(queue);
         takes.onQueueDeleted(queueUid);
         events.queuesChanged();
     }
@@ -46,7 +46,7 @@ final class StateWatcher extends BodyIndexUpdater {
 
     @Override
     public void stats(ReplicatedQueueStats now) {
-        ReplicatedQueueStats before = statsByQueue.put(now.name(), now);
+        ReplicatedQueueStats before = table.put(now);
         if (before == null) {
             events.queuesChanged();
         }
@@ -66,10 +66,12 @@ final class StateWatcher extends BodyIndexUpdater {
         secret = state.secret();
         List<ReplicatedQueueStats> all = state.allStats();
         takes.reset(all);
-        all.forEach(f -> statsByQueue.put(f.name(), f));
-        statsByQueue
-                .keySet()
-                .retainAll(all.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet()));
+        all.forEach(table::put);
+        Set<String> names = all.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet());
+        table.all().stream()
+                .map(ReplicatedQueueStats::name)
+                .filter(name -> !names.contains(name))
+                .forEach(table::remove);
         for (ReplicatedQueueStats f : all) {
             if (f.depth() > 0) {
                 events.messagesAvailable(f.name());
@@ -80,10 +82,14 @@ final class StateWatcher extends BodyIndexUpdater {
 
     @Nullable
     ReplicatedQueueStats of(String queue) {
-        return statsByQueue.get(queue);
+        return table.get(queue);
     }
 
     List<ReplicatedQueueStats> all() {
-        return List.copyOf(statsByQueue.values());
+        return table.all();
+    }
+
+    QueueStatsTable table() {
+        return table;
     }
 }

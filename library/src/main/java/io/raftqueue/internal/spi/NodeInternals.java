@@ -15,6 +15,22 @@ public interface NodeInternals {
         return node instanceof NodeInternals internals ? internals : new NodeInternals() {};
     }
 
+    /** Returns the number of the node's queues, if possible without listing them. */
+    static int queueCount(RaftNode node) {
+        int count = of(node).queueCount();
+        return count >= 0 ? count : node.queues().size();
+    }
+
+    /** Returns the number of queues, or -1 if only a list can tell. */
+    default int queueCount() {
+        return -1;
+    }
+
+    /** See {@link QueueChanges#since}. Returns null if the node does not track changes. */
+    default @Nullable QueueChanges queueChanges(long version) {
+        return null;
+    }
+
     /** Returns the node's certificates, or null if it does not use TLS. */
     default @Nullable NodeTls tls() {
         return null;

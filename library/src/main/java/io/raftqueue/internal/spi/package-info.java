@@ -1,6 +1,7 @@
 /**
  * What a node offers to the servers in front of it beyond the public API: {@code NodeInternals} for its
- * components, {@code RequestViews}, {@code BulkOperations} and {@code WorkerControl} for its queues, and
+ * components, {@code RequestViews}, {@code BulkOperations} and {@code WorkerControl} for its queues,
+ * {@code QueueChanges} for those who observe them, and
  * {@code RefusedRequest} for the errors of numbered requests.
  */
 @NullMarked

@@ -1,8 +1,10 @@
-// Polls the node's overview every second or two while the page is visible.
+// Polls the node's overview every few seconds while the page is visible.
 
 import {HttpError, request} from './server.js';
 
 const INTERVAL = 1_500;
+/** A long list costs the node more, so it is polled less often. */
+const INTERVAL_PER_QUEUE = 0.4;
 /** The delay after the first response, which is shorter because rates need two samples. */
 const INITIAL_INTERVAL = 700;
 const MIN_TIMEOUT = 2_500;
@@ -62,7 +64,7 @@ export class Poller {
       this.#add(overview, withHistory);
       this.unreachableSince = null;
       this.#failures = 0;
-      delay = withHistory ? INITIAL_INTERVAL : INTERVAL;
+      delay = withHistory ? INITIAL_INTERVAL : Math.max(INTERVAL, INTERVAL_PER_QUEUE * overview.queues.length);
       this.onChange();
     } catch (error) {
       if (error instanceof HttpError && error.status === 401) {

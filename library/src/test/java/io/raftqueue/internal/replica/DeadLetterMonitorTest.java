@@ -107,5 +107,12 @@ class DeadLetterMonitorTest {
                 .containsExactly(
                         "WARN queue orders has 1 new dead letter, and 1 in all",
                         "WARN queue orders has 60 new dead letters, and 61 in all");
+
+        monitor.check(asLeader, List.of(), 121 * SECOND);
+        assertThat(lines.drain())
+                .as("the queue has not changed since the quiet minute")
+                .singleElement()
+                .asString()
+                .startsWith("WARN queue orders has 29 new dead letters");
     }
 }

@@ -101,7 +101,7 @@ class FullQueueMonitorTest {
         }
         assertThat(lines.drain()).hasSize(1);
         for (int second = 60; second < 120; second++) {
-            monitor.check(ready, List.of(stats(1, rejected)), second * SECOND);
+            monitor.check(ready, List.of(), second * SECOND); // the queue no longer changes
         }
         assertThat(lines.drain())
                 .containsExactly(

@@ -77,6 +77,9 @@ public final class JsonText {
     }
 
     private static String replaceUnpairedSurrogates(String text) {
+        if (text.chars().noneMatch(c -> Character.isSurrogate((char) c))) {
+            return text;
+        }
         var valid = new StringBuilder(text.length());
         text.codePoints().forEach(c -> valid.appendCodePoint(Character.getType(c) == Character.SURROGATE ? 0xfffd : c));
         return valid.toString();

@@ -4,6 +4,7 @@ import io.raftqueue.QueueSettings;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import java.util.List;
@@ -27,11 +28,18 @@ final class DeliveryLimits {
         this.nanoTime = nanoTime;
     }
 
-    /** Notes which queues have exhausted their rate. Call every second. */
-    void observe(List<QueueStats> queues) {
+    /**
+     * Notes which queues have exhausted their rate. Call every second.
+     *
+     * @param changed at least the queues that changed since the previous call
+     */
+    void observe(List<QueueStats> changed) {
         long now = nanoTime.getAsLong();
+        exhaustedAt.replaceAll((queue, at) -> isRateExhausted(queue) ? Long.valueOf(now) : at);
         exhaustedAt.values().removeIf(at -> now - at > RATE_MEMORY_NANOS);
-        queues.stream().filter(this::isRateExhausted).forEach(queue -> exhaustedAt.put(queue.name(), now));
+        changed.stream()
+                .filter(queue -> queue.settings().rateLimit() != null && isRateExhausted(queue.name()))
+                .forEach(queue -> exhaustedAt.put(queue.name(), now));
     }
 
     /** Returns the setting that holds messages back, with its value, or null. */
@@ -42,17 +50,18 @@ final class DeliveryLimits {
             return null;
         } else if (settings.maxLeased() > 0 && queue.leased() >= settings.maxLeased()) {
             return "maxLeased=" + settings.maxLeased();
-        } else if (settings.rateLimit() != null && (isRateExhausted(queue) || exhaustedAt.containsKey(queue.name()))) {
+        } else if (settings.rateLimit() != null
+                && (isRateExhausted(queue.name()) || exhaustedAt.containsKey(queue.name()))) {
             return "rateLimit=" + settings.rateLimit();
         }
         return null;
     }
 
-    private boolean isRateExhausted(QueueStats queue) {
-        RawQueues raw = queue.settings().rateLimit() == null
-                ? null
-                : NodeInternals.of(node).rawQueues();
-        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue.name());
-        return stats != null && stats.deliveries().tokens() == 0;
+    private boolean isRateExhausted(String queue) {
+        RawQueues raw = NodeInternals.of(node).rawQueues();
+        ReplicatedQueueStats stats = raw == null ? null : raw.stats(queue);
+        return stats != null
+                && stats.settings().get(Setting.RATE_MESSAGES) > 0
+                && stats.deliveries().tokens() == 0;
     }
 }

@@ -32,8 +32,9 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
     private void write(JsonGenerator json, Uri uri, Principal principal) throws IOException {
         String selectedQueue = uri.parameter("queue");
         NodeStatus status = node.status();
-        List<QueueStats> queues = node.queues().stream()
-                .filter(queue -> selectedQueue == null || selectedQueue.equals(queue.name()))
+        List<QueueStats> queues = (selectedQueue == null
+                        ? node.queues().stream()
+                        : Stream.ofNullable(node.queueStats(selectedQueue)))
                 .filter(queue -> principal.may(ClientRole.BROWSE, queue.name()))
                 .toList();
         boolean clusterWide = principal.mayEverywhere(ClientRole.BROWSE);

@@ -4,17 +4,21 @@ import io.raftqueue.Histogram;
 import io.raftqueue.Metric;
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueStats;
+import io.raftqueue.RaftNode;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Renders the stats of a node in the Prometheus text format. */
+/** Renders the stats of a node in the Prometheus text format, in pieces, because each queue takes over 1 KB. */
 public final class PrometheusExporter {
+    private final RaftNode node;
     private final NodeStatus status;
-    private final List<QueueStats> queues;
     private final Map<Integer, Long> responses;
     private final Map<String, Long> insecureRequests;
     private final StringBuilder text = new StringBuilder(4096);
@@ -25,24 +29,54 @@ public final class PrometheusExporter {
      * @param responses the number of responses of this server, by status
      * @param insecureRequests see {@code AccessControl.insecureRequests()}
      */
-    public PrometheusExporter(
-            NodeStatus status,
-            List<QueueStats> queues,
-            Map<Integer, Long> responses,
-            Map<String, Long> insecureRequests) {
-        this.status = status;
-        this.queues = queues;
+    public PrometheusExporter(RaftNode node, Map<Integer, Long> responses, Map<String, Long> insecureRequests) {
+        this.node = node;
+        this.status = node.status();
         this.responses = responses;
         this.insecureRequests = insecureRequests;
     }
 
-    public String text() {
+    /** Returns the text for the node and these queues. Each piece is rendered when it is requested. */
+    public List<Supplier<String>> pieces(List<List<QueueStats>> queueBatches) {
+        List<Supplier<String>> pieces = new ArrayList<>();
+        pieces.add(piece(this::nodeMetrics));
+        for (QueueMetric metric : queueBatches.isEmpty() ? List.<QueueMetric>of() : QueueMetric.ALL) {
+            pieces.add(
+                    piece(() -> header(metric.name(), metric.counter() ? "counter" : "gauge", metric.description())));
+            queueBatches.forEach(queues -> pieces.add(piece(() -> queueMetric(metric, queues))));
+        }
+        pieces.add(piece(this::serverMetrics));
+        return pieces;
+    }
+
+    private Supplier<String> piece(Runnable writer) {
+        return () -> {
+            text.setLength(0);
+            writer.run();
+            return text.toString();
+        };
+    }
+
+    private void queueMetric(QueueMetric metric, List<QueueStats> queues) {
+        for (QueueStats queue : queues) {
+            double value = metric.reader().read(queue, node);
+            if (!Double.isNaN(value)) { // a queue name needs no escaping
+                text.append(metric.name()).append("{queue=\"").append(queue.name());
+                line("\"}", number(value));
+            }
+        }
+    }
+
+    private void nodeMetrics() {
         header("raftqueue_node_info", "gauge", "Always 1: the labels identify this node, its role and its leader");
         line(
                 "raftqueue_node_info{id=\"" + label(status.id()) + "\",cluster=\"" + label(status.clusterId())
                         + "\",role=\"" + status.role().title() + "\",leader=\"" + label(status.leaderId()) + "\"}",
                 "1");
         metrics();
+    }
+
+    private void serverMetrics() {
         new TreeMap<>(status.latencies()).forEach(this::histogram);
         responseCounts();
         if (!insecureRequests.isEmpty()) {
@@ -55,7 +89,6 @@ public final class PrometheusExporter {
                     (reason, count) -> sample("raftqueue_http_unprepared_total", "why", reason, count));
         }
         process();
-        return text.toString();
     }
 
     private void histogram(String operation, Histogram durations) {
@@ -75,7 +108,7 @@ public final class PrometheusExporter {
 
     private void metrics() {
         String last = "";
-        for (Metric metric : Metric.of(status, queues)) {
+        for (Metric metric : Metric.of(status, List.of())) {
             if (!metric.name().equals(last)) {
                 last = metric.name();
                 header(last, metric.counter() ? "counter" : "gauge", metric.description());

@@ -10,6 +10,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.QueueChanges;
 import io.raftqueue.internal.spi.RawQueues;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,10 +19,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -54,6 +55,22 @@ public final class QueueDiagnostics {
     private final Map<String, Observed> observed = new ConcurrentHashMap<>();
     private final DeliveryLimits limits;
     private final AtomicBoolean running = new AtomicBoolean();
+
+    /** The observed queues that need examining. Like {@link #version}, only the running round uses it. */
+    private final Map<String, Suspect> suspects = new HashMap<>();
+
+    private long version;
+
+    private record Suspect(QueueStats queue, Observed known, long changedNanos) {
+        /** Whether nothing can be found until the queue changes again. */
+        boolean isSettled(long now) {
+            return now - changedNanos > WINDOW.toNanos()
+                    && queue.blocked() == 0
+                    && queue.delayed() == 0
+                    && (queue.dead() == 0 || queue.settings().deadLetterQueue() == null)
+                    && known.diagnosis.equals(Diagnosis.HEALTHY);
+        }
+    }
 
     private record Counters(long nanos, long failed, long acked) {}
 
@@ -105,6 +122,13 @@ public final class QueueDiagnostics {
             examinedNanos = now - WINDOW.toNanos();
             // Old failures say nothing about the present, unless nothing has ever succeeded.
             window.add(new Counters(now, queue.acked() == 0 ? 0 : queue.failed(), queue.acked()));
+        }
+
+        /** Restarts the window from the last counters, which were current until a moment ago. */
+        void resume(long now) {
+            Counters last = window.getLast();
+            window.clear();
+            window.add(new Counters(now, last.failed(), last.acked()));
         }
 
         void count(QueueStats queue, long now) {
@@ -177,19 +201,18 @@ public final class QueueDiagnostics {
     }
 
     private void examineRound(long now) {
-        List<QueueStats> queues = node.queues();
-        limits.observe(queues);
-        Map<String, QueueStats> suspects = queues.stream()
-                .filter(queue -> queue.blocked() > 0 || queue.failed() > 0)
-                .collect(Collectors.toMap(QueueStats::name, queue -> queue));
-        observed.keySet().retainAll(suspects.keySet());
-        suspects.forEach((name, queue) -> observed.computeIfAbsent(name, unused -> new Observed(queue, now))
-                .count(queue, now));
-        var inTurn = new ArrayList<>(observed.entrySet());
-        inTurn.sort(Comparator.comparingLong(entry -> entry.getValue().examinedNanos - now));
-        for (var entry : inTurn) {
-            QueueStats queue = Objects.requireNonNull(suspects.get(entry.getKey()));
-            Observed known = entry.getValue();
+        QueueChanges changes = QueueChanges.since(node, version);
+        limits.observe(changes.changed());
+        changes.deletedOf(observed.keySet()).forEach(this::forget);
+        changes.changed().forEach(queue -> onChanged(queue, now));
+        version = changes.version();
+        suspects.values().removeIf(suspect -> suspect.isSettled(now));
+        suspects.values().forEach(suspect -> suspect.known().count(suspect.queue(), now));
+        var inTurn = new ArrayList<>(suspects.values());
+        inTurn.sort(Comparator.comparingLong(suspect -> suspect.known().examinedNanos - now));
+        for (Suspect suspect : inTurn) {
+            QueueStats queue = suspect.queue();
+            Observed known = suspect.known();
             known.examinedNanos = now;
             Diagnosis.Blocker blocker = findBlocker(queue, known, now);
             // The retries of a single blocker are the same problem, not a second one.
@@ -201,6 +224,22 @@ public final class QueueDiagnostics {
                 return;
             }
         }
+    }
+
+    private void onChanged(QueueStats queue, long now) {
+        if (queue.blocked() == 0 && queue.failed() == 0) {
+            forget(queue.name());
+            return;
+        }
+        Observed known = observed.computeIfAbsent(queue.name(), unused -> new Observed(queue, now));
+        if (suspects.put(queue.name(), new Suspect(queue, known, now)) == null) {
+            known.resume(now);
+        }
+    }
+
+    private void forget(String queue) {
+        observed.remove(queue);
+        suspects.remove(queue);
     }
 
     /** Blocked messages are normal while a group is processed. Returns a blocker that has failed or is slow. */

@@ -137,8 +137,12 @@ final class QueueHealth {
     private static List<HealthIssue> diagnosed(List<QueueStats> queues, Function<QueueStats, Diagnosis> diagnoses) {
         var found = new ArrayList<HealthIssue>();
         for (QueueStats queue : queues.stream()
+                .filter(each -> !diagnoses.apply(each).equals(Diagnosis.HEALTHY))
                 .sorted(Comparator.comparingLong(each -> -each.depth() - each.delayed()))
                 .toList()) {
+            if (found.size() > MAX_DIAGNOSED) {
+                break;
+            }
             Diagnosis diagnosis = diagnoses.apply(queue);
             if (diagnosis.failures() != null) {
                 found.add(failing(queue, diagnosis.failures()));

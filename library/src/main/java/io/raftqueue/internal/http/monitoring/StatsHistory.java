@@ -4,12 +4,16 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Histogram;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.monitoring.QueueHistory.Point;
+import io.raftqueue.internal.spi.QueueChanges;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
@@ -35,8 +39,15 @@ public final class StatsHistory {
         }
     }
 
-    /** The time since which a queue has not delivered a message. */
-    private record IdleSince(long delivered, long sinceNanos) {}
+    /** What is known of one queue. */
+    private static final class Observed {
+        final QueueHistory history = new QueueHistory();
+        Point latest = Point.ZERO;
+        long delivered = -1;
+
+        /** The time since which the queue has not delivered a message. */
+        long idleSinceNanos;
+    }
 
     private final RaftNode node;
     private final LongSupplier nanoTime;
@@ -45,13 +56,24 @@ public final class StatsHistory {
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private Map<String, IdleSince> idle = Map.of();
+    private final Map<String, Observed> observed = new HashMap<>();
+
+    /** The wall-clock times of the latest intervals of {@link QueueHistory}, as a ring buffer. */
+    @GuardedBy("this")
+    private final long[] intervalTimes = new long[QueueHistory.CAPACITY];
 
     @GuardedBy("this")
-    private final Map<String, QueueHistory> queueHistories = new HashMap<>();
+    private long intervalCount;
 
     @GuardedBy("this")
     private int sampleCount;
+
+    @GuardedBy("this")
+    private long version;
+
+    /** The sums of the queues' latest points. */
+    @GuardedBy("this")
+    private Point total = Point.ZERO;
 
     public StatsHistory(RaftNode node, LongSupplier nanoTime) {
         this.node = node;
@@ -59,34 +81,41 @@ public final class StatsHistory {
     }
 
     /** Records a sample. Call every {@link #INTERVAL_SECONDS} seconds. */
-    public void recordSample() {
-        List<QueueStats> queues = node.queues();
-        Sample now = sample(queues);
-        synchronized (this) {
-            if (samples.size() == MAX_SAMPLES) {
-                samples.removeFirst();
-            }
-            samples.add(now);
-            var next = new HashMap<String, IdleSince>();
-            for (QueueStats queue : queues) {
-                long delivered = delivered(queue);
-                IdleSince before = idle.get(queue.name());
-                next.put(
-                        queue.name(),
-                        before != null && before.delivered == delivered
-                                ? before
-                                : new IdleSince(delivered, nanoTime.getAsLong()));
-            }
-            idle = next;
-            if (sampleCount++ % (QueueHistory.INTERVAL_SECONDS / INTERVAL_SECONDS) == 0) {
-                queueHistories.keySet().retainAll(next.keySet());
-                for (QueueStats queue : queues) {
-                    queueHistories
-                            .computeIfAbsent(queue.name(), name -> new QueueHistory())
-                            .add(now.at(), queue);
-                }
-            }
+    public synchronized void recordSample() {
+        QueueChanges changes = QueueChanges.since(node, version);
+        for (String queue : changes.deletedOf(observed.keySet())) {
+            setLatest(Objects.requireNonNull(observed.remove(queue)), Point.ZERO);
         }
+        changes.changed().forEach(this::observe);
+        version = changes.version();
+        Sample now = sample(total.sent(), total.done(), total.waiting());
+        if (samples.size() == MAX_SAMPLES) {
+            samples.removeFirst();
+        }
+        samples.add(now);
+        if (sampleCount++ % (QueueHistory.INTERVAL_SECONDS / INTERVAL_SECONDS) == 0) {
+            intervalTimes[(int) (intervalCount++ % QueueHistory.CAPACITY)] = now.at();
+        }
+    }
+
+    private synchronized void observe(QueueStats queue) {
+        Observed known = observed.computeIfAbsent(queue.name(), name -> new Observed());
+        if (known.delivered != delivered(queue)) {
+            known.delivered = delivered(queue);
+            known.idleSinceNanos = nanoTime.getAsLong();
+        }
+        setLatest(known, new Point(intervalCount, queue.sent(), queue.acked() + queue.taken(), queue.depth()));
+        known.history.add(known.latest);
+    }
+
+    @GuardedBy("this")
+    private void setLatest(Observed queue, Point point) {
+        total = new Point(
+                0,
+                total.sent() + point.sent() - queue.latest.sent(),
+                total.done() + point.done() - queue.latest.done(),
+                total.waiting() + point.waiting() - queue.latest.waiting());
+        queue.latest = point;
     }
 
     /** Returns the current counters of these queues. */
@@ -99,6 +128,10 @@ public final class StatsHistory {
             done += queue.acked() + queue.taken();
             waiting += queue.depth();
         }
+        return sample(sent, done, waiting);
+    }
+
+    private Sample sample(long sent, long done, long waiting) {
         Histogram commits = node.status().latencies().get("commit");
         return new Sample(
                 System.currentTimeMillis(),
@@ -120,15 +153,25 @@ public final class StatsHistory {
 
     /** Returns the samples of one queue, oldest first. */
     synchronized List<Sample> samples(String queue) {
-        QueueHistory history = queueHistories.get(queue);
-        return history == null ? List.of() : history.samples();
+        Observed known = observed.get(queue);
+        List<Point> points = known == null ? List.of() : known.history.points();
+        var found = new ArrayList<Sample>();
+        for (int i = 0; i < points.size(); i++) {
+            Point point = points.get(i);
+            long end = i + 1 < points.size() ? points.get(i + 1).interval() : intervalCount;
+            for (long at = Math.max(point.interval(), intervalCount - QueueHistory.CAPACITY); at < end; at++) {
+                long millis = intervalTimes[(int) (at % QueueHistory.CAPACITY)];
+                found.add(new Sample(millis, point.sent(), point.done(), point.waiting(), 0, 0));
+            }
+        }
+        return found;
     }
 
     /** Returns how long the queue has not delivered a message, as observed by this server. */
     synchronized Duration idleTime(QueueStats queue) {
-        IdleSince known = idle.get(queue.name());
+        Observed known = observed.get(queue.name());
         return known == null || known.delivered != delivered(queue)
                 ? Duration.ZERO
-                : Duration.ofNanos(nanoTime.getAsLong() - known.sinceNanos);
+                : Duration.ofNanos(nanoTime.getAsLong() - known.idleSinceNanos);
     }
 }

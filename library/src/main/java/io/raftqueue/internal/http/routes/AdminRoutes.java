@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /** The routes for operators and their tools: members, liveness, readiness, metrics and snapshots. */
-record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl) {
+record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl accessControl, QueueReports reports) {
     private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(5);
     private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -130,10 +130,8 @@ record AdminRoutes(RaftNode node, InFlightRequests inFlight, AccessControl acces
     }
 
     private CompletableFuture<Response> metrics(Call call) {
-        String text = new PrometheusExporter(
-                        node.status(), node.queues(), inFlight.responseCounts(), accessControl.insecureRequests())
-                .text();
-        return completed(Response.of(200, PROMETHEUS, text.getBytes(java.nio.charset.StandardCharsets.UTF_8)));
+        var exporter = new PrometheusExporter(node, inFlight.responseCounts(), accessControl.insecureRequests());
+        return reports.stream(call, PROMETHEUS, node::queues, exporter::pieces);
     }
 
     private CompletableFuture<Response> snapshot(Call call) {

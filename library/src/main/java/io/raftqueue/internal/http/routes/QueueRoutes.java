@@ -44,14 +44,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The routes for queues and their messages.
  *
  * @param blocking runs the calls that have no asynchronous form
  */
-record QueueRoutes(RaftNode node, Executor blocking) {
+record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
     static final Pattern CONTENT_TYPE = Pattern.compile("[\\x21-\\x7e][\\x20-\\x7e]{0,254}");
     private static final int MAX_MESSAGES = 100;
 
@@ -241,11 +243,24 @@ record QueueRoutes(RaftNode node, Executor blocking) {
     }
 
     private CompletableFuture<Response> list(Call call) {
-        List<QueueStats> queues = node.queues().stream()
+        Supplier<List<QueueStats>> visible = () -> node.queues().stream()
                 .filter(queue -> call.principal().may(ClientRole.BROWSE, queue.name()))
                 .toList();
-        String body = JsonText.object(json -> JsonText.writeObjects(json, "queues", queues, this::write));
-        return CompletableFuture.completedFuture(Response.json(200, body).with("Cache-Control", "no-store"));
+        return reports.stream(call, Response.JSON, visible, this::listPieces)
+                .thenApply(response -> response.with("Cache-Control", "no-store"));
+    }
+
+    private List<Supplier<String>> listPieces(List<List<QueueStats>> batches) {
+        List<Supplier<String>> pieces = new ArrayList<>();
+        pieces.add(() -> "{\"queues\":[");
+        for (List<QueueStats> batch : batches) {
+            String separator = pieces.size() == 1 ? "" : ",";
+            pieces.add(() -> batch.stream()
+                    .map(queue -> JsonText.object(json -> write(json, queue)))
+                    .collect(Collectors.joining(",", separator, "")));
+        }
+        pieces.add(() -> "]}\n");
+        return pieces;
     }
 
     private CompletableFuture<Response> show(Call call) {

@@ -14,8 +14,9 @@ public record RestApi(RaftNode node) implements Protocol {
     public void install(Context server) {
         var routes = new RestRoutes(server.routes());
         new CommentRoutes(node, server.accessControl(), server.baseUrl()).addTo(routes);
-        new AdminRoutes(node, server.inFlight(), server.accessControl()).addTo(routes);
-        new QueueRoutes(node, server.blocking()).addTo(routes);
+        var reports = new QueueReports(node);
+        new AdminRoutes(node, server.inFlight(), server.accessControl(), reports).addTo(routes);
+        new QueueRoutes(node, server.blocking(), reports).addTo(routes);
         new ClientRoute(node, server.accessControl()).addTo(routes);
         ClientService clients =
                 server.accessControl().hasAccessFile() ? NodeInternals.of(node).clientService() : null;
@@ -24,7 +25,7 @@ public record RestApi(RaftNode node) implements Protocol {
         }
         var recent = new StatsHistory(node, System::nanoTime);
         var diagnostics = new QueueDiagnostics(node, System::nanoTime);
-        new WebUiRoutes(new Overview(node, recent, diagnostics)).addTo(routes);
+        new WebUiRoutes(new Overview(node, recent, diagnostics), reports).addTo(routes);
         server.scheduler().every(StatsHistory.INTERVAL_SECONDS, recent::recordSample);
         server.scheduler().every(QueueDiagnostics.INTERVAL_SECONDS, diagnostics::examine);
     }

@@ -22,7 +22,7 @@ import java.util.zip.GZIPOutputStream;
  * Serves the web UI, which browsers get from {@code GET /}. Its static files come from the jar and are public, because
  * they contain no data. The data comes from {@code GET /overview}, for which the web UI sends a token.
  */
-record WebUiRoutes(Overview overview) {
+record WebUiRoutes(Overview overview, QueueReports reports) {
 
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
@@ -53,8 +53,7 @@ record WebUiRoutes(Overview overview) {
         routes.read(
                 "/overview",
                 Permission.onAnyQueue(BROWSE),
-                call -> CompletableFuture.completedFuture(
-                        compress(call, overview.respond(call.uri(), call.principal()))));
+                call -> reports.build(() -> compress(call, overview.respond(call.uri(), call.principal()))));
     }
 
     private static CompletableFuture<Response> file(Call call, String name) {
@@ -84,7 +83,7 @@ record WebUiRoutes(Overview overview) {
         return Problem.NOT_FOUND.reject("the web UI has no file " + Uri.abbreviate(name));
     }
 
-    /** Compresses the response if the client accepts gzip. A thousand queues take 20 KB instead of 250 KB. */
+    /** Compresses the response if the client accepts gzip. The overview of many queues shrinks to a tenth. */
     private static Response compress(Call call, Response response) {
         String accepted = call.header("Accept-Encoding");
         String type = response.contentType();

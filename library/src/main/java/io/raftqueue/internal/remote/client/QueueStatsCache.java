@@ -1,7 +1,7 @@
 package io.raftqueue.internal.remote.client;
 
+import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import io.raftqueue.internal.remote.ClientRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueStatsCache {
     /** More entries than there can be queues, so some of them must be stale. */
-    private static final int EVICTION_THRESHOLD = 2 * ClientRequest.MAX_QUEUES;
+    private static final int EVICTION_THRESHOLD = 2 * QueueState.DEFAULT_MAX_QUEUES;
 
     private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -28,6 +28,9 @@ final class QueueStatsCache {
     private record CachedStats(@Nullable ReplicatedQueueStats stats, long requestedAt) {}
 
     private final Map<String, CachedStats> cache = new ConcurrentHashMap<>();
+
+    /** Grows with the entries that an eviction leaves, so that not every response scans them. */
+    private volatile int evictAt = EVICTION_THRESHOLD;
 
     final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
@@ -71,8 +74,9 @@ final class QueueStatsCache {
                 notifyListeners(queue);
             }
         });
-        if (cache.size() > EVICTION_THRESHOLD) {
+        if (cache.size() > evictAt) {
             cache.values().removeIf(entry -> reply.requestedAt() - entry.requestedAt() > MAX_AGE_NANOS);
+            evictAt = Math.max(EVICTION_THRESHOLD, 2 * cache.size());
         }
     }
 

@@ -177,26 +177,28 @@ public final class ClientService {
                 refused.put(i + 1, ClientFailure.of(rejection));
             }
         }
-        return respondWithStats(queues, refused, permissions);
+        return backend.readBarrier(deadline(backend)).thenApply(upToDate -> withStats(queues, refused, permissions));
     }
 
-    private CompletableFuture<ProtocolResponse> respondWithStats(
+    private ProtocolResponse withStats(
             List<String> queues, Map<Integer, ClientFailure> refused, ClientPermissions permissions) {
         boolean receives = queues.stream().anyMatch(queue -> permissions.allows(ClientRole.RECEIVE, queue));
-        return backend.readBarrier(deadline(backend))
-                .thenApply(upToDate -> responses.statsAndStatus(queues, refused, receives));
+        return responses.statsAndStatus(queues, refused, receives);
     }
 
     private CompletableFuture<ProtocolResponse> getAllStats(ClientPermissions permissions) {
         // A missing role shortens the list, but never rejects the request.
+        // With many queues it is long, and must not delay the completion of other calls.
         return backend.readBarrier(deadline(backend))
-                .thenCompose(upToDate -> respondWithStats(
-                        backend.allQueueStats().stream()
-                                .map(ReplicatedQueueStats::name)
-                                .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
-                                .toList(),
-                        Map.of(),
-                        permissions));
+                .thenApplyAsync(
+                        upToDate -> withStats(
+                                backend.allQueueStats().stream()
+                                        .map(ReplicatedQueueStats::name)
+                                        .filter(queue -> permissions.allows(ClientRole.BROWSE, queue))
+                                        .toList(),
+                                Map.of(),
+                                permissions),
+                        readers);
     }
 
     private CompletableFuture<ProtocolResponse> browse(ClientRequest.Browse request, ClientPermissions permissions) {

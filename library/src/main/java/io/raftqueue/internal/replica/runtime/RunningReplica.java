@@ -36,6 +36,7 @@ import io.raftqueue.internal.replica.status.ClusterEventLog;
 import io.raftqueue.internal.replica.status.DeadLetterMonitor;
 import io.raftqueue.internal.replica.status.FullQueueMonitor;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.replica.status.QueueStatsTable;
 import io.raftqueue.internal.text.HostPort;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.time.Clock;
@@ -88,6 +89,10 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private final NodeOptions options;
     private final FullQueueMonitor fullQueues = new FullQueueMonitor();
     private final DeadLetterMonitor deadLetters = new DeadLetterMonitor();
+
+    /** Confined to the thread of the event log. */
+    private long monitoredVersion;
+
     private final ClusterEventLog eventLog;
     private final AtomicBoolean callsFailed = new AtomicBoolean();
     private final AtomicBoolean tearingDown = new AtomicBoolean();
@@ -147,8 +152,14 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     private void runMonitors(NodeStatus status) {
         long now = clock.nanoTime();
         core.checkClocks(status, clock.currentTimeMillis(), now);
-        fullQueues.check(status, core.allQueueStats(), now);
-        deadLetters.check(status, core.allQueueStats(), now);
+        QueueStatsTable.Changes changes = queueStatsTable().changesSince(monitoredVersion);
+        if (changes.complete() || !changes.deleted().isEmpty()) {
+            fullQueues.forget(queue -> queueStats(queue) == null);
+            deadLetters.forget(queue -> queueStats(queue) == null);
+        }
+        fullQueues.check(status, changes.changed(), now);
+        deadLetters.check(status, changes.changed(), now);
+        monitoredVersion = changes.version();
     }
 
     private void connect() {
@@ -352,6 +363,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     @Override
     public List<ReplicatedQueueStats> allQueueStats() {
         return core.allQueueStats();
+    }
+
+    @Override
+    public QueueStatsTable queueStatsTable() {
+        return core.queueStatsTable();
     }
 
     @Override

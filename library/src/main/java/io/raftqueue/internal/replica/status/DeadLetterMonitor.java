@@ -6,8 +6,9 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,32 +25,53 @@ public final class DeadLetterMonitor {
      */
     private record Seen(long uid, long logged, long quietUntil) {}
 
+    /** The queues that have ever had a dead letter. */
     private final Map<String, Seen> seen = new HashMap<>();
+
+    /** The queues with dead letters that are yet to be logged. They are checked again even if they do not change. */
+    private final Map<String, ReplicatedQueueStats> unlogged = new HashMap<>();
+
     private boolean isLeader;
 
-    public void check(NodeStatus status, List<ReplicatedQueueStats> queues, long now) {
+    /** @param changed at least the queues that changed since the previous call */
+    public void check(NodeStatus status, List<ReplicatedQueueStats> changed, long now) {
         // A new leader does not report dead letters from before its term.
         boolean wasLeader = isLeader;
         isLeader = status.ready() && status.role() == Role.LEADER;
-        seen.keySet().retainAll(queues.stream().map(ReplicatedQueueStats::name).collect(Collectors.toSet()));
-        for (ReplicatedQueueStats queue : queues) {
-            long total = queue.deliveries().deadLettered();
-            Seen before = seen.get(queue.name());
-            if (before == null || before.uid() != queue.uid() || !wasLeader) {
-                before = new Seen(queue.uid(), wasLeader ? 0 : total, now);
+        Map<String, ReplicatedQueueStats> due = new TreeMap<>(unlogged);
+        unlogged.clear();
+        for (ReplicatedQueueStats queue : changed) {
+            if (queue.deliveries().deadLettered() > 0 || seen.containsKey(queue.name())) {
+                due.put(queue.name(), queue);
             }
-            long added = total - before.logged();
-            if (isLeader && added > 0 && now - before.quietUntil() >= 0) {
-                LOG.warn(
-                        "queue {} has {} new dead letter{}{}",
-                        queue.name(),
-                        added,
-                        added == 1 ? "" : "s",
-                        whereToLook(queue));
-                before = new Seen(queue.uid(), total, now + MINUTE_NANOS);
-            }
-            seen.put(queue.name(), before);
         }
+        due.values().forEach(queue -> check(queue, wasLeader, now));
+    }
+
+    private void check(ReplicatedQueueStats queue, boolean wasLeader, long now) {
+        long total = queue.deliveries().deadLettered();
+        Seen before = seen.get(queue.name());
+        if (before == null || before.uid() != queue.uid() || !wasLeader) {
+            before = new Seen(queue.uid(), wasLeader ? 0 : total, now);
+        }
+        long added = total - before.logged();
+        if (isLeader && added > 0 && now - before.quietUntil() >= 0) {
+            LOG.warn(
+                    "queue {} has {} new dead letter{}{}",
+                    queue.name(),
+                    added,
+                    added == 1 ? "" : "s",
+                    whereToLook(queue));
+            before = new Seen(queue.uid(), total, now + MINUTE_NANOS);
+        } else if (added > 0) {
+            unlogged.put(queue.name(), queue);
+        }
+        seen.put(queue.name(), before);
+    }
+
+    public void forget(Predicate<String> deleted) {
+        seen.keySet().removeIf(deleted);
+        unlogged.keySet().removeIf(deleted);
     }
 
     private static String whereToLook(ReplicatedQueueStats queue) {

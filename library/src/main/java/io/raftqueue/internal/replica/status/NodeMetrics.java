@@ -7,7 +7,6 @@ import io.raftqueue.internal.consensus.Member;
 import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.net.PeerCodec;
 import io.raftqueue.internal.queue.CommandCodec;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.replica.status.StateHashes.StateHash;
 import io.raftqueue.internal.replica.status.StatusSource.Storage;
 import io.raftqueue.internal.text.ClusterId;
@@ -58,11 +57,7 @@ final class NodeMetrics {
         stats.put("leader", leader == null ? "" : leader.id());
         stats.put("leader_raft_address", leader == null ? "" : leader.raftAddress());
         stats.put("leader_http_address", leader == null ? "" : leader.httpAddress());
-        long depth = 0;
-        for (ReplicatedQueueStats q : source.queues()) {
-            depth += q.depth();
-        }
-        stats.put("queue_depth", Long.toString(depth));
+        stats.put("queue_depth", Long.toString(source.queueDepth()));
         stats.put("sends_refused", f.sendRejectionReason(source.self().name()));
         stats.put("disks_nearly_full", String.join(", ", f.nearlyFull()));
         return stats;

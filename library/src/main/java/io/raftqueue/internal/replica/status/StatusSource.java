@@ -4,8 +4,6 @@ import io.raftqueue.internal.log.DiskStats;
 import io.raftqueue.internal.membership.LocalNode;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.QueueState;
-import io.raftqueue.internal.queue.ReplicatedQueueStats;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +44,8 @@ public interface StatusSource {
     @Nullable
     String connectionProblem(String raftAddress);
 
-    List<ReplicatedQueueStats> queues();
+    /** The number of ready messages in all queues. */
+    long queueDepth();
 
     Storage storage();
 
