@@ -1,6 +1,10 @@
 package io.raftqueue.spring;
 
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -54,6 +58,16 @@ final class Applications implements AfterEachCallback {
         application.addInitializers(context -> beans.accept((GenericApplicationContext) context));
         return closeLater(application.run(
                 List.of(properties).stream().map(property -> "--" + property).toArray(String[]::new)));
+    }
+
+    static <T> T withClassPath(Path entry, Callable<T> action) throws Exception {
+        ClassLoader before = Thread.currentThread().getContextClassLoader();
+        try (var loader = new URLClassLoader(new URL[] {entry.toUri().toURL()}, before)) {
+            Thread.currentThread().setContextClassLoader(loader);
+            return action.call();
+        } finally {
+            Thread.currentThread().setContextClassLoader(before);
+        }
     }
 
     <T extends AutoCloseable> T closeLater(T resource) {

@@ -1,6 +1,7 @@
 package io.raftqueue.spring;
 
 import static io.raftqueue.spring.Applications.TEMPORARY;
+import static io.raftqueue.spring.Applications.withClassPath;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -13,14 +14,11 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.spring.Applications.Everything;
 import io.raftqueue.spring.Applications.StarterOnly;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -113,16 +111,6 @@ class HostApplicationTest {
                 () -> start(StarterOnly.class, TEMPORARY, "raftqueue.directory=" + configured)
                         .getBean(RaftQueueProperties.class)
                         .directory());
-    }
-
-    private static <T> T withClassPath(Path entry, Callable<T> action) throws Exception {
-        ClassLoader before = Thread.currentThread().getContextClassLoader();
-        try (var loader = new URLClassLoader(new URL[] {entry.toUri().toURL()}, before)) {
-            Thread.currentThread().setContextClassLoader(loader);
-            return action.call();
-        } finally {
-            Thread.currentThread().setContextClassLoader(before);
-        }
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -185,6 +186,7 @@ class JobTimerTest {
     }
 
     @Test
+    @Tag("slow")
     void anInstanceThatIsFarAheadTakesNoTicksFromTheOthers() throws Exception {
         JobTimer right = start("*/10 * * * * *");
         JobTimer ahead = start("*/10 * * * * *");

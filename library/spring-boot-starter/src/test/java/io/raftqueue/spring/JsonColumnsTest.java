@@ -9,6 +9,8 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import java.io.Serializable;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
@@ -21,10 +23,15 @@ import org.hibernate.type.SqlTypes;
 import org.hibernate.type.format.jackson.JacksonJsonFormatMapper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Hibernate's JSON columns beside the library's Jackson 2, which on Spring Boot 4 comes without any module. */
 @Tag("gate")
 class JsonColumnsTest {
+    @RegisterExtension
+    final Warnings warnings = new Warnings();
+
     record Terms(String carrier, LocalDate due) implements Serializable {}
 
     @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
@@ -102,6 +109,18 @@ class JsonColumnsTest {
             assertThat(old.shipping).isEqualTo(new Shipping(Speed.FAST));
             assertThat(old.addresses).containsExactly(new Address("5003"));
         }
+    }
+
+    @Test
+    void anApplicationWithJsonBLearnsHowToKeepIt(@TempDir Path classes) throws Exception {
+        Files.createFile(Files.createDirectories(classes.resolve("META-INF/services"))
+                .resolve("jakarta.json.bind.spi.JsonbProvider"));
+        warnings.collect();
+        hibernate().buildSessionFactory().close();
+        assertThat(warnings.lines).noneMatch(line -> line.contains("JSON-B"));
+
+        Applications.withClassPath(classes, hibernate()::buildSessionFactory).close();
+        assertThat(warnings.lines).anyMatch(line -> line.contains("hibernate.type.json_format_mapper=jsonb"));
     }
 
     @Test

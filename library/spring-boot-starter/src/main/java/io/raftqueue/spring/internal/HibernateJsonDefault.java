@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.NativeDetector;
+import org.springframework.core.io.ClassPathResource;
 import org.springframework.util.ReflectionUtils;
 
 /**
@@ -22,21 +23,32 @@ import org.springframework.util.ReflectionUtils;
 public final class HibernateJsonDefault implements ServiceContributor {
     private static final Logger LOG = LoggerFactory.getLogger(HibernateJsonDefault.class);
     private static final String SETTING = "hibernate.type.json_format_mapper";
+    private static final String JSON_B_PROVIDER = "META-INF/services/jakarta.json.bind.spi.JsonbProvider";
 
     /** For the service loader. */
     public HibernateJsonDefault() {}
 
     @Override
     public void contribute(StandardServiceRegistryBuilder registry) {
-        // The library brings no module of Jackson 2, so with one, the application has Jackson 2 for itself.
-        if (registry.getSettings().containsKey(SETTING)
-                || NativeDetector.inNativeImage()
-                || !ObjectMapper.findModules().isEmpty()) {
+        if (registry.getSettings().containsKey(SETTING) || NativeDetector.inNativeImage()) {
             return;
         }
+        boolean hasJsonB = new ClassPathResource(JSON_B_PROVIDER).exists();
+        // The library brings no module of Jackson 2, so with one, Jackson 2 is the application's or Spring Boot's.
+        boolean keepsJackson2 = !ObjectMapper.findModules().isEmpty();
         FormatMapper jackson3 = defaultMapper("getJsonJackson3FormatMapperOrNull");
+        if (hasJsonB && (keepsJackson2 || jackson3 != null)) {
+            // Nothing tells whether this Jackson came with the starter, or which of the two has written the rows.
+            LOG.warn(
+                    "JSON columns use Jackson, which the RaftQueue starter brings, although JSON-B is available: set"
+                            + " spring.jpa.properties.{}=jsonb if they were written for JSON-B, or name another mapper",
+                    SETTING);
+        }
+        if (keepsJackson2) {
+            return;
+        }
         FormatMapper preferred =
-                jackson3 != null ? jackson3 : JakartaJsonIntegration.getJakartaJsonBFormatMapperOrNull();
+                jackson3 == null && hasJsonB ? JakartaJsonIntegration.getJakartaJsonBFormatMapperOrNull() : jackson3;
         FormatMapper jackson2 = defaultMapper("getJsonJacksonFormatMapperOrNull");
         if (preferred != null && jackson2 != null) {
             LOG.info(
