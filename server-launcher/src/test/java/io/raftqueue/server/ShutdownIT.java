@@ -3,6 +3,7 @@ package io.raftqueue.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.server.client.CommandRun;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -10,6 +11,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -80,18 +82,23 @@ class ShutdownIT {
         List<String> shell = List.of(
                 "sh", "-c", "exec 3<>\"$0\"; head -c 65536 /dev/zero >&3; exec \"$@\" >&3 2>&3", pipe.toString());
         var launch = new Launch(shell, plain.environment(), plain.jvmFlags(), plain.program(), plain.endpoint());
+        String token = CommandRun.queue(Map.of(), "token", "shop", "send", "-access=" + directory.resolve("access.txt"))
+                .out()
+                .strip();
+        String address = "localhost:" + processes.freePort();
         try (NodeProcess node = NodeProcess.start(
                 directory,
-                "-leader -id=node01 -dir=data -raddr=localhost:%d -haddr=localhost:%d"
-                        .formatted(processes.freePort(), processes.freePort()),
+                "-leader -id=node01 -dir=data -access=access.txt -raddr=localhost:%d -haddr=%s"
+                        .formatted(processes.freePort(), address),
                 launch)) {
             await().ignoreExceptions().until(() -> node.get("/readyz").status() == 200);
 
-            assertThat(node.post("/queues/orders/purge", "").status())
-                    .as("an audited request")
-                    .isLessThan(500);
-            assertThat(node.post("/send", ThreeNodeCluster.comment("stored")).status())
-                    .isEqualTo(201);
+            assertThat(node.post("/queues/orders/messages", "no token").status())
+                    .as("a request that is written to the audit log")
+                    .isEqualTo(401);
+            CommandRun send = CommandRun.queue(
+                    Map.of("RAFTQUEUE_TOKEN", token), "send", "orders", "stored", "--server=" + address);
+            assertThat(send.code()).as(send.err()).isZero();
             assertThat(node.terminate()).isZero();
         }
     }
