@@ -104,9 +104,17 @@ public record MemoryLimits(long heap) {
         return share(128, 4);
     }
 
-    /** The cache of records from compacted files. */
-    public long compactedReadCache() {
+    /** The cache of bodies that were read ahead from large log entries and compacted files. */
+    public long bodyReadCache() {
         return share(128, 4);
+    }
+
+    /**
+     * The record offsets and block checksums that keep scattered reads small. They take about one byte for each
+     * kilobyte of the log, so the limit covers a backlog of 14 times the heap.
+     */
+    public long logMetadataCache() {
+        return share(64, 1_024);
     }
 
     // Outside the budget, for each client.

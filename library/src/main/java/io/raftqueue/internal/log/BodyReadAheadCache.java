@@ -4,19 +4,23 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A read-ahead cache of message bodies from large entries. Reading one message from disk reads its whole entry, which
- * may fill the entry read cache by itself. Without this cache, a caller that alternates between such entries would read
- * a whole entry per message.
- */
+/** Bodies that were read ahead from large entries and compacted files. Thread-safe; reading takes no lock. */
 final class BodyReadAheadCache {
-    private static final int CHUNK_BYTES = 256 << 10;
-    private static final int MAX_CHUNKS = 16;
+    private static final int MAX_CHUNKS = 64;
 
-    private record Chunk(long queueUid, long firstId, List<byte[]> bodies) {}
+    /** Memory of a body without its bytes. */
+    private static final int OVERHEAD = 24;
+
+    private record Chunk(long queueUid, long firstId, List<byte[]> bodies, long bytes) {}
+
+    private final long maxBytes;
 
     /** Newest chunk first. */
     private volatile List<Chunk> chunks = List.of();
+
+    BodyReadAheadCache(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
 
     byte @Nullable [] body(long queueUid, long id) {
         for (Chunk chunk : chunks) {
@@ -28,27 +32,21 @@ final class BodyReadAheadCache {
         return null;
     }
 
-    /** Caches up to {@code count} messages starting at {@code firstId}, which begin at {@code slot} of the payload. */
-    void put(long queueUid, long firstId, int count, byte[] payload, int slot, BodyReader reader) {
-        List<byte[]> bodies = new ArrayList<>();
+    /** Caches the bodies of messages with consecutive ids. */
+    synchronized void put(long queueUid, long firstId, List<byte[]> bodies) {
         long bytes = 0;
-        for (int i = 0; i < count; i++) {
-            byte[] body = reader.body(payload, slot + i);
-            bytes += TailCache.OVERHEAD + body.length;
-            if (bytes > CHUNK_BYTES) {
+        for (byte[] body : bodies) {
+            bytes += OVERHEAD + body.length;
+        }
+        List<Chunk> next = new ArrayList<>();
+        next.add(new Chunk(queueUid, firstId, bodies, bytes));
+        for (Chunk older : chunks) {
+            bytes += older.bytes;
+            if (bytes > maxBytes || next.size() == MAX_CHUNKS) {
                 break;
             }
-            bodies.add(body);
+            next.add(older);
         }
-        if (bodies.size() > 1) {
-            add(new Chunk(queueUid, firstId, bodies));
-        }
-    }
-
-    private synchronized void add(Chunk chunk) {
-        List<Chunk> next = new ArrayList<>(MAX_CHUNKS);
-        next.add(chunk);
-        next.addAll(chunks.subList(0, Math.min(chunks.size(), MAX_CHUNKS - 1)));
-        chunks = List.copyOf(next);
+        chunks = next;
     }
 }

@@ -1,21 +1,30 @@
 package io.raftqueue.internal.log;
 
 import io.raftqueue.internal.consensus.Entry;
+import io.raftqueue.internal.heap.MemoryLimits;
+import io.raftqueue.internal.wire.ByteSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the bodies of messages, from their entry in memory or on disk, or a {@link CompactedFile}. Thread-safe. */
+/**
+ * Reads the bodies of messages, from their entry in memory or on disk, or a {@link CompactedFile}. Of a large record it
+ * reads only the blocks with the message, and more only for a reader that proceeds in id order. Thread-safe.
+ */
 final class BodyStore {
-    private static final int MAX_BATCH_MESSAGES = 4096;
-    /** The size above which an entry counts as large: few such entries fit into the read cache. */
-    private static final int LARGE_ENTRY_BYTES = 1 << 20;
+    static final int MAX_BATCH_MESSAGES = 4096;
     /** Copying a message out of an entry up to this size takes less time than waking another thread. */
     private static final int SMALL_ENTRY_BYTES = 256 << 10;
 
+    /** The messages that a sequential reader may skip. */
+    private static final int MAX_GAP = 8;
+
+    private static final long CACHE_BYTES = MemoryLimits.ofThisProcess().bodyReadCache();
+
     private final LogComponents parts;
     final BodyReader format;
-    private final BodyReadAheadCache readAhead = new BodyReadAheadCache();
+    private final ReadAhead readAhead = new ReadAhead(MAX_GAP, CACHE_BYTES);
+    private final BodyReadAheadCache cache = new BodyReadAheadCache(CACHE_BYTES);
 
     BodyStore(LogComponents parts, BodyReader format) {
         this.parts = parts;
@@ -30,38 +39,65 @@ final class BodyStore {
         }
         RunList.Location location = queue.locate(id);
         Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
-        if (location != null && entry == null) {
-            byte[] cached = readAhead.body(queueUid, id);
-            if (cached != null) {
-                return cached;
-            }
-            entry = parts.reader.entry(location.entry());
-            if (entry != null && entry.payload().length > LARGE_ENTRY_BYTES) {
-                cacheFollowing(queue, id, location.entry(), entry.payload());
-            }
+        if (location != null && entry != null) {
+            return format.body(entry.payload(), location.slot());
         }
-        return entry == null || location == null
-                ? parts.compacted.body(queueUid, id)
-                : format.body(entry.payload(), location.slot());
+        byte[] cached = cache.body(queueUid, id);
+        return cached != null ? cached : read(queue, id, location);
     }
 
-    /** Returns the body if its entry is cached and small, otherwise null. */
+    private byte @Nullable [] read(QueueBodies queue, long id, RunList.@Nullable Location location) {
+        int window = readAhead.begin(queue.uid, id);
+        List<byte[]> bodies = null;
+        if (location != null) {
+            bodies = parts.reader.readPartially(location.entry(), record -> from(record, queue, id, location, window));
+            Entry entry = bodies == null ? parts.reader.entry(location.entry()) : null;
+            if (entry != null) {
+                return format.body(entry.payload(), location.slot());
+            }
+        }
+        bodies = bodies == null ? parts.compacted.bodies(queue.uid, id, window) : bodies;
+        if (bodies == null) {
+            return null;
+        }
+        if (bodies.size() > 1) {
+            cache.put(queue.uid, id, bodies);
+        }
+        readAhead.end(queue.uid, id + bodies.size(), window);
+        return bodies.get(0);
+    }
+
+    /** Returns the message's body, and those of the following messages in the same entry that lie within the window. */
+    private List<byte[]> from(PartialRecord record, QueueBodies queue, long id, RunList.Location location, int window) {
+        ByteSource.Range first = format.locate(record, location.slot());
+        List<ByteSource.Range> ranges = new ArrayList<>();
+        ranges.add(first);
+        int end = first.to();
+        while (end - first.from() < window && ranges.size() < MAX_BATCH_MESSAGES) {
+            RunList.Location next = queue.locate(id + ranges.size());
+            ByteSource.Range range =
+                    next == null || next.entry() != location.entry() ? null : format.locate(record, next.slot());
+            if (range == null || range.from() < end || range.to() - first.from() > window) {
+                break;
+            }
+            ranges.add(range);
+            end = range.to();
+        }
+        record.load(first.from(), end);
+        List<byte[]> bodies = new ArrayList<>(ranges.size());
+        ranges.forEach(range -> bodies.add(record.bytes(range.from(), range.to())));
+        return bodies;
+    }
+
+    /** Returns the body if it was read ahead or its entry is cached and small, otherwise null. */
     byte @Nullable [] cachedBody(long queueUid, long id) {
         QueueBodies queue = parts.messages.queue(queueUid);
         RunList.Location location = queue == null ? null : queue.locate(id);
         Entry entry = location == null ? null : parts.reader.inMemory(location.entry());
-        return entry == null || location == null || entry.payload().length > SMALL_ENTRY_BYTES
-                ? null
-                : format.body(entry.payload(), location.slot());
-    }
-
-    private void cacheFollowing(QueueBodies queue, long fromId, long entry, byte[] payload) {
-        long toId = fromId + MAX_BATCH_MESSAGES;
-        queue.copy(fromId, toId).forEach(fromId, toId, (firstId, count, entryIndex, slot) -> {
-            if (firstId == fromId && entryIndex == entry) {
-                readAhead.put(queue.uid, firstId, count, payload, slot, format);
-            }
-        });
+        if (entry != null && location != null && entry.payload().length <= SMALL_ENTRY_BYTES) {
+            return format.body(entry.payload(), location.slot());
+        }
+        return queue != null && queue.isReadable(id) ? cache.body(queueUid, id) : null;
     }
 
     /**

@@ -33,22 +33,24 @@ final class CompactedFile {
     final Segment segment;
     final long installedWith;
     private final Map<Long, RunList> runs = new HashMap<>();
-    private final Checksum checksum;
+    private final RecordFinder records;
     private long messages;
 
-    private CompactedFile(Segment segment, long installedWith, Checksum checksum) {
+    private CompactedFile(Segment segment, long installedWith, RecordFinder records) {
         this.segment = segment;
         this.installedWith = installedWith;
-        this.checksum = checksum;
+        this.records = records;
     }
 
-    static CompactedFile open(DiskDirectory disk, String name, long sequence, UUID incarnation, Checksum checksum)
-            throws IOException {
+    static CompactedFile open(RecordFinder records, String name, long sequence, UUID incarnation) throws IOException {
+        DiskDirectory disk = records.disk;
+        Checksum checksum = records.checksum;
         try (DiskFile file = disk.open(name)) {
             SegmentHeader.Validated header =
                     SegmentHeader.check(SegmentHeader.Kind.COMPACTED, disk, file, incarnation, checksum);
             Segment segment = new Segment(disk, name, sequence, header.capacity());
-            CompactedFile compacted = new CompactedFile(segment, header.installedWith(), checksum);
+            CompactedFile compacted = new CompactedFile(segment, header.installedWith(), records);
+            segment.forgetOnDelete(records.metadata);
             long summaryEnd = header.capacity() - FOOTER_BYTES;
             ByteBuffer footer = ByteBuffer.allocate(FOOTER_BYTES);
             file.readFully(footer, summaryEnd);
@@ -131,36 +133,61 @@ final class CompactedFile {
         return bodies;
     }
 
-    static byte[] bodyAt(byte[] payload, int slot) {
-        ByteBuffer b = ByteBuffer.wrap(payload).position(RECORD_HEADER_BYTES);
-        for (int i = 0; i < slot; i++) {
-            int length = b.getInt();
-            b.position(b.position() + length);
-        }
-        byte[] body = new byte[b.getInt()];
-        b.get(body);
-        return body;
+    /**
+     * Returns the body at the location and possibly the following ones of its record, or null if the file was deleted.
+     *
+     * @param window see {@link ReadAhead}
+     */
+    @Nullable
+    List<byte[]> bodies(RunList.Location location, int window, FailureGate gate, String path) {
+        boolean sequential = window >= CompactedFileWriter.RECORD_BYTES / 2;
+        return withFile(gate, () -> {
+            PartialRecord record =
+                    sequential ? null : records.large(segment, location.entry(), CompactedRecord.CELLS_PER_BLOCK);
+            List<byte[]> bodies = record == null
+                    ? null
+                    : record.tryRead(() -> CompactedRecord.bodies(record, location.slot(), window));
+            if (bodies != null) {
+                return bodies;
+            }
+            byte[] payload = payload(location.entry(), gate, path);
+            if (record != null) {
+                CompactedRecord.remember(record.checksums, payload);
+            }
+            return CompactedRecord.bodies(payload, location.slot(), record == null ? ReadAhead.MAX_WINDOW : window);
+        });
     }
 
     /** Returns the payload of a record, or null if the file was deleted. */
     byte @Nullable [] read(long ordinal, FailureGate gate, String path) {
+        return withFile(gate, () -> payload(ordinal, gate, path));
+    }
+
+    private byte[] payload(long ordinal, FailureGate gate, String path) throws IOException {
+        SegmentCursor cursor = records.before(segment, ordinal, RecordFinder.POINT_BUFFER);
+        if (cursor.next() != SegmentCursor.ReadResult.RECORD || cursor.entry().index() != ordinal) {
+            throw gate.fail(
+                    "reading a compacted body",
+                    new CorruptLogException(
+                            path,
+                            segment.name,
+                            cursor.recordStart(),
+                            "compacted record " + ordinal + " should be there: " + cursor.failureReason(),
+                            null));
+        }
+        return cursor.entry().payload();
+    }
+
+    private interface FileRead<T> {
+        T run() throws IOException;
+    }
+
+    private <T> @Nullable T withFile(FailureGate gate, FileRead<T> read) {
         if (!segment.acquire()) {
             return null;
         }
         try {
-            SegmentCursor cursor = LogReader.find(segment, ordinal, checksum, 0);
-            if (cursor.next() != SegmentCursor.ReadResult.RECORD
-                    || cursor.entry().index() != ordinal) {
-                throw gate.fail(
-                        "reading a compacted body",
-                        new CorruptLogException(
-                                path,
-                                segment.name,
-                                cursor.recordStart(),
-                                "compacted record " + ordinal + " should be there: " + cursor.failureReason(),
-                                null));
-            }
-            return cursor.entry().payload();
+            return read.run();
         } catch (IOException e) {
             if (segment.isClosed()) {
                 return null; // as in LogReader

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 
 /** Writes one {@link CompactedFile} under a temporary name, and renames it when it is complete and fsynced. */
 final class CompactedFileWriter implements AutoCloseable {
-    /** Size of the messages in one record. It is small, because reading one message reads its whole record. */
+    /** Size of the messages in one record. It is small, because the first read of a message reads its whole record. */
     static final int RECORD_BYTES = 64 << 10;
     /** Approximate limit for the size of a file, so that offsets stay small and space is freed in small steps. */
     static final long FILE_BYTES = 64L << 20;
@@ -76,6 +76,17 @@ final class CompactedFileWriter implements AutoCloseable {
         file.writeFully(ByteBuffer.wrap(header), segment.end());
         file.writeFully(ByteBuffer.wrap(payload), segment.end() + header.length);
         runs.computeIfAbsent(uid, u -> new RunList()).add(b.getLong(8), count, ordinal, 0);
+        if (payload.length >= BlockChecksums.MIN_RECORD_BYTES && parts.metadata.hasRoomFor(payload.length)) {
+            var checksums = new BlockChecksums(
+                    parts.metadata,
+                    segment,
+                    segment.end(),
+                    CompactedRecord.CELLS_PER_BLOCK,
+                    ordinal,
+                    0,
+                    payload.length);
+            CompactedRecord.remember(checksums, payload);
+        }
         segment.recordAppend(ordinal, RecordFormat.sizeOf(record));
         messages += count;
     }
@@ -116,6 +127,7 @@ final class CompactedFileWriter implements AutoCloseable {
     @Override
     public void close() throws IOException {
         if (!published) {
+            parts.metadata.forget(name, segment.end());
             file.close();
             parts.disk.delete(temporaryName());
         }

@@ -1,30 +1,15 @@
 package io.raftqueue.internal.log;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftqueue.internal.heap.MemoryLimits;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The compacted files, oldest first. If several contain a message, the newest wins. */
 final class CompactedFiles {
-    private static final long MAX_CACHE_BYTES = MemoryLimits.ofThisProcess().compactedReadCache();
-
-    private record Key(CompactedFile file, long ordinal) {}
-
     private final LogComponents parts;
     private volatile List<CompactedFile> files = List.of();
-
-    @GuardedBy("recent")
-    private final Map<Key, byte[]> recent = new LinkedHashMap<>(16, 0.75f, true);
-
-    @GuardedBy("recent")
-    private long recentBytes;
-
     private final AtomicLong nextSequence = new AtomicLong(1);
 
     CompactedFiles(LogComponents parts) {
@@ -61,7 +46,7 @@ final class CompactedFiles {
 
     CompactedFile open(String name) throws IOException {
         long sequence = SegmentHeader.sequenceOf(SegmentHeader.Kind.COMPACTED, name, ".seg");
-        return CompactedFile.open(parts.disk, name, sequence, parts.incarnation, parts.checksum);
+        return CompactedFile.open(parts.records, name, sequence, parts.incarnation);
     }
 
     synchronized void add(CompactedFile file) {
@@ -85,43 +70,23 @@ final class CompactedFiles {
         }
     }
 
-    byte @Nullable [] body(long uid, long id) {
+    /** Returns the message's body and possibly those of the next ids, or null if no file has the message. */
+    @Nullable
+    List<byte[]> bodies(long uid, long id, int window) {
         List<CompactedFile> current;
         do {
             current = files;
             for (int i = current.size() - 1; i >= 0; i--) {
                 CompactedFile file = current.get(i);
                 RunList.Location location = file.locate(uid, id);
-                byte[] payload = location == null ? null : record(file, location.entry());
-                if (location != null && payload != null) {
-                    return CompactedFile.bodyAt(payload, location.slot());
+                List<byte[]> bodies =
+                        location == null ? null : file.bodies(location, window, parts.gate, parts.disk.path());
+                if (bodies != null) {
+                    return bodies;
                 }
             }
         } while (current != files); // the bodies of a concurrently deleted file are in a newer one
         return null;
-    }
-
-    /** Reads a record through the cache, because its following messages are usually read next. */
-    private byte @Nullable [] record(CompactedFile file, long ordinal) {
-        Key key = new Key(file, ordinal);
-        synchronized (recent) {
-            byte[] cached = recent.get(key);
-            if (cached != null) {
-                return cached;
-            }
-        }
-        byte[] payload = file.read(ordinal, parts.gate, parts.disk.path());
-        if (payload != null) {
-            synchronized (recent) {
-                recentBytes += recent.put(key, payload) == null ? payload.length : 0;
-                var oldest = recent.values().iterator();
-                while (recentBytes > MAX_CACHE_BYTES && oldest.hasNext()) {
-                    recentBytes -= oldest.next().length;
-                    oldest.remove();
-                }
-            }
-        }
-        return payload;
     }
 
     void close() {

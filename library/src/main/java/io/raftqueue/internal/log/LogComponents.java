@@ -40,6 +40,8 @@ final class LogComponents {
     final TermIndex terms = new TermIndex();
     final InternalIndex internal = new InternalIndex();
     final TailCache tail;
+    final MetadataCache metadata;
+    final RecordFinder records;
     final DiskReserve reserve;
     final SegmentPreallocator preallocation;
     final LogWriter writer;
@@ -80,6 +82,8 @@ final class LogComponents {
         this.clock = ClockFile.open(disk, checksum);
         this.recoveredClock = clock.read();
         this.tail = new TailCache(options.tailCacheBytes());
+        this.metadata = new MetadataCache(options.metadataCacheBytes());
+        this.records = new RecordFinder(disk, checksum, metadata);
         SnapshotFile snapshot = SnapshotStore.find(disk, checksum, gate);
         RecoveredLog read = new RecoveredLog(this, snapshot);
         LogRecovery recovery = new LogRecovery(this, snapshot, read);

@@ -5,6 +5,7 @@ import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import io.raftqueue.internal.log.disk.DryRunDirectory;
 import io.raftqueue.internal.log.disk.NioDirectory;
+import io.raftqueue.internal.wire.ByteSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -94,8 +95,12 @@ public final class LogInspector {
                     + identity.epoch() + ", "
                     + (identity.clusterId() == null ? "in no cluster" : "cluster " + identity.clusterId()));
             LogOptions options = LogOptions.defaults().withTailCacheBytes(0);
-            LogComponents parts =
-                    new LogComponents(disk, identity.incarnation(), options, (payload, slot) -> payload, task -> {});
+            LogComponents parts = new LogComponents(
+                    disk,
+                    identity.incarnation(),
+                    options,
+                    (payload, slot) -> new ByteSource.Range(0, payload.length()),
+                    task -> {});
             try {
                 describe(parts, out);
                 inspection.of(parts);

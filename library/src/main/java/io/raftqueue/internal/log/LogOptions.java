@@ -1,10 +1,13 @@
 package io.raftqueue.internal.log;
 
+import io.raftqueue.internal.heap.MemoryLimits;
+
 /**
  * Configuration of the log.
  *
  * @param segmentBytes size of a segment file (default 17 MiB, which is enough for the largest batch of 16 MiB)
  * @param tailCacheBytes memory for the newest entries, so that they need not be read from disk (default 32 MiB)
+ * @param metadataCacheBytes memory for the {@link MetadataCache} (default: see {@link MemoryLimits#logMetadataCache})
  * @param retainedBytes maximum bytes of log retained only for lagging members; never more than half of the free space,
  *     and nothing below the watermark (default 4 GiB)
  * @param watermarkBytes sends are rejected below this number of free bytes, or below the share if that is less (default
@@ -15,6 +18,7 @@ package io.raftqueue.internal.log;
 public record LogOptions(
         int segmentBytes,
         long tailCacheBytes,
+        long metadataCacheBytes,
         long retainedBytes,
         long watermarkBytes,
         double watermarkShare,
@@ -27,6 +31,7 @@ public record LogOptions(
                     "segmentBytes is " + segmentBytes + ", must be at least " + MIN_SEGMENT_BYTES);
         }
         if (tailCacheBytes < 0
+                || metadataCacheBytes < 0
                 || retainedBytes < 0
                 || watermarkBytes < 0
                 || !(watermarkShare >= 0 && watermarkShare < 1)) {
@@ -35,7 +40,8 @@ public record LogOptions(
     }
 
     public static LogOptions defaults() {
-        return new LogOptions(17 << 20, 32L << 20, 4L << 30, 1L << 30, 0.05, true);
+        return new LogOptions(
+                17 << 20, 32L << 20, MemoryLimits.ofThisProcess().logMetadataCache(), 4L << 30, 1L << 30, 0.05, true);
     }
 
     /** Returns the watermark in bytes, for a disk of this size. */
@@ -44,22 +50,31 @@ public record LogOptions(
     }
 
     public LogOptions withSegmentBytes(int bytes) {
-        return new LogOptions(bytes, tailCacheBytes, retainedBytes, watermarkBytes, watermarkShare, fsync);
+        return new LogOptions(
+                bytes, tailCacheBytes, metadataCacheBytes, retainedBytes, watermarkBytes, watermarkShare, fsync);
     }
 
     public LogOptions withTailCacheBytes(long bytes) {
-        return new LogOptions(segmentBytes, bytes, retainedBytes, watermarkBytes, watermarkShare, fsync);
+        return new LogOptions(
+                segmentBytes, bytes, metadataCacheBytes, retainedBytes, watermarkBytes, watermarkShare, fsync);
+    }
+
+    LogOptions withMetadataCacheBytes(long bytes) {
+        return new LogOptions(
+                segmentBytes, tailCacheBytes, bytes, retainedBytes, watermarkBytes, watermarkShare, fsync);
     }
 
     public LogOptions withRetainedBytes(long bytes) {
-        return new LogOptions(segmentBytes, tailCacheBytes, bytes, watermarkBytes, watermarkShare, fsync);
+        return new LogOptions(
+                segmentBytes, tailCacheBytes, metadataCacheBytes, bytes, watermarkBytes, watermarkShare, fsync);
     }
 
     public LogOptions withWatermark(long bytes, double share) {
-        return new LogOptions(segmentBytes, tailCacheBytes, retainedBytes, bytes, share, fsync);
+        return new LogOptions(segmentBytes, tailCacheBytes, metadataCacheBytes, retainedBytes, bytes, share, fsync);
     }
 
     public LogOptions withFsync(boolean on) {
-        return new LogOptions(segmentBytes, tailCacheBytes, retainedBytes, watermarkBytes, watermarkShare, on);
+        return new LogOptions(
+                segmentBytes, tailCacheBytes, metadataCacheBytes, retainedBytes, watermarkBytes, watermarkShare, on);
     }
 }

@@ -8,15 +8,16 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads entries from the tail cache, a small read cache or disk. Thread-safe. */
 final class LogReader {
-    private static final int POINT_BUFFER = 16 << 10;
     private static final int STREAM_BUFFER = 256 << 10;
-    /** Bytes to read ahead, because the messages of a long backlog are mostly read in order. */
-    private static final int READ_AHEAD = 256 << 10;
+
+    /** The bytes of other entries that may lie between two that a sequential reader needs. */
+    private static final int MAX_GAP = 16 << 10;
 
     private static final long READ_CACHE_BYTES = MemoryLimits.ofThisProcess().logReadCache();
 
@@ -27,14 +28,13 @@ final class LogReader {
     private final List<Object> lockStripes =
             Stream.generate(Object::new).limit(16).toList();
 
+    private final ReadAhead readAhead = new ReadAhead(MAX_GAP, READ_CACHE_BYTES);
+
     @GuardedBy("recent")
     private final Map<Long, Entry> recent = new LinkedHashMap<>(16, 0.75f, true);
 
     @GuardedBy("recent")
     private long recentBytes;
-
-    @GuardedBy("recent")
-    private long lastMissed;
 
     @GuardedBy("recent")
     private long cacheGeneration;
@@ -61,30 +61,83 @@ final class LogReader {
     }
 
     /**
+     * Applies a function to a large entry, and reads only the parts that it accesses. Returns null if the entry must be
+     * read whole instead.
+     */
+    <T> @Nullable T readPartially(long index, Function<PartialRecord, T> reading) {
+        return withSegment(index, segment -> {
+            PartialRecord record = parts.records.large(segment, index, 1);
+            if (record == null) {
+                return null;
+            }
+            T result = record.tryRead(() -> reading.apply(record));
+            if (result != null || record.length() <= READ_CACHE_BYTES) {
+                return result;
+            }
+            synchronized (stripe(index)) { // another thread may be scanning it
+                result = record.tryRead(() -> reading.apply(record));
+                if (result != null) {
+                    return result;
+                }
+                record.scan();
+            }
+            return record.tryRead(() -> reading.apply(record));
+        });
+    }
+
+    private Object stripe(long index) {
+        return lockStripes.get((int) (index / ENTRIES_PER_STRIPE % lockStripes.size()));
+    }
+
+    /**
      * Reads under a striped lock. Threads often request adjacent entries concurrently, and the first one reads them
      * all.
      */
     private @Nullable Entry readOnce(long index) {
-        synchronized (lockStripes.get((int) (index / ENTRIES_PER_STRIPE % lockStripes.size()))) {
+        synchronized (stripe(index)) {
             Entry cached = inMemory(index);
-            return cached != null ? cached : readAhead(index);
+            if (cached != null) {
+                return cached;
+            }
+            long generation;
+            synchronized (recent) {
+                generation = cacheGeneration;
+            }
+            List<Entry> read = withSegment(index, segment -> readAhead(segment, index));
+            if (read == null || read.isEmpty()) {
+                return null;
+            }
+            addToCache(read, generation);
+            return read.get(0);
         }
     }
 
-    private @Nullable Entry readAhead(long index) {
-        boolean sequential;
-        long generation;
-        synchronized (recent) {
-            generation = cacheGeneration;
-            sequential = index > lastMissed && index - lastMissed <= 4096;
-            lastMissed = index;
-        }
-        List<Entry> read = read(index, sequential ? Long.MAX_VALUE : index, sequential ? READ_AHEAD : 0);
+    /** Reads the entry and, for a sequential reader of small entries, the following ones. */
+    private List<Entry> readAhead(Segment segment, long index) throws IOException {
+        SegmentCursor cursor = parts.records.before(segment, index, RecordFinder.POINT_BUFFER);
+        List<Entry> read = read(segment, cursor, index, index, 0);
         if (read.isEmpty()) {
-            return null;
+            return read;
         }
-        addToCache(read, generation);
-        return read.get(0);
+        Entry entry = read.get(0);
+        if (entry.payload().length >= BlockChecksums.MIN_RECORD_BYTES) {
+            BlockChecksums.ofEntry(parts.metadata, segment, cursor.recordStart(), entry)
+                    .remember(entry.payload());
+            return read;
+        }
+        int window = readAhead.begin(segment.sequence, cursor.recordStart());
+        long end = cursor.recordStart() + cursor.recordBytes();
+        if (window > 0) {
+            long limit = Math.min(segment.end(), end + window);
+            SegmentCursor ahead = new SegmentCursor(segment.file(), end, limit, parts.checksum, window);
+            while (ahead.next() == SegmentCursor.ReadResult.RECORD
+                    && ahead.entry().index() == index + read.size()) {
+                read.add(ahead.entry());
+                end += ahead.recordBytes();
+            }
+        }
+        readAhead.end(segment.sequence, end, window);
+        return read;
     }
 
     private void addToCache(List<Entry> read, long generation) {
@@ -98,7 +151,6 @@ final class LogReader {
                     recentBytes += TailCache.cost(entry);
                 }
             }
-            lastMissed = read.get(read.size() - 1).index();
             var oldest = recent.entrySet().iterator();
             while (recentBytes > READ_CACHE_BYTES && recent.size() > 1 && oldest.hasNext()) {
                 recentBytes -= TailCache.cost(oldest.next().getValue());
@@ -112,7 +164,6 @@ final class LogReader {
             cacheGeneration++;
             recent.clear();
             recentBytes = 0;
-            lastMissed = 0;
         }
     }
 
@@ -142,32 +193,50 @@ final class LogReader {
 
     /** Reads consecutive entries of one segment from disk, at least the first. Empty if that is not stored. */
     private List<Entry> read(long from, long to, long maxBytes) {
-        Segment segment = parts.segments.containing(from);
+        List<Entry> read = withSegment(from, segment -> {
+            long last = Math.min(to, segment.lastIndex());
+            int buffer = last > from ? STREAM_BUFFER : RecordFinder.POINT_BUFFER;
+            return read(segment, parts.records.before(segment, from, buffer), from, last, maxBytes);
+        });
+        return read == null ? List.of() : read;
+    }
+
+    private List<Entry> read(Segment segment, SegmentCursor cursor, long from, long last, long maxBytes)
+            throws IOException {
+        List<Entry> result = new ArrayList<>();
+        long bytes = 0;
+        for (long i = from; i <= last && (result.isEmpty() || bytes < maxBytes); i++) {
+            if (cursor.next() != SegmentCursor.ReadResult.RECORD
+                    || cursor.entry().index() != i) {
+                if (!result.isEmpty() || parts.segments.containing(i) != segment) {
+                    return result; // it may have been truncated concurrently; if not, reading it directly will fail
+                }
+                throw corruption(segment, cursor, i);
+            }
+            result.add(cursor.entry());
+            bytes += cursor.recordBytes();
+        }
+        return result;
+    }
+
+    private interface SegmentRead<T> {
+        @Nullable
+        T from(Segment segment) throws IOException;
+    }
+
+    /** Reads from the segment of this entry. Returns null if the entry is not stored. */
+    private <T> @Nullable T withSegment(long index, SegmentRead<T> read) {
+        Segment segment = parts.segments.containing(index);
         if (segment == null || !segment.acquire()) {
-            return List.of();
+            return null;
         }
         try {
-            long last = Math.min(to, segment.lastIndex());
-            SegmentCursor cursor = find(segment, from, parts.checksum, last > from ? STREAM_BUFFER : POINT_BUFFER);
-            List<Entry> result = new ArrayList<>();
-            long bytes = 0;
-            for (long i = from; i <= last && (result.isEmpty() || bytes < maxBytes); i++) {
-                if (cursor.next() != SegmentCursor.ReadResult.RECORD
-                        || cursor.entry().index() != i) {
-                    if (!result.isEmpty() || parts.segments.containing(i) != segment) {
-                        return result; // it may have been truncated concurrently; if not, reading it directly will fail
-                    }
-                    throw corruption(segment, cursor, i);
-                }
-                result.add(cursor.entry());
-                bytes += cursor.recordBytes();
-            }
-            return result;
+            return read.from(segment);
         } catch (IOException e) {
             if (segment.isClosed()) {
-                return List.of(); // an interrupt closed the file, and a deleted one cannot be opened again
+                return null; // an interrupt closed the file, and a deleted one cannot be opened again
             }
-            throw parts.gate.fail("reading entry " + from + " from " + segment.name, e);
+            throw parts.gate.fail("reading entry " + index + " from " + segment.name, e);
         } finally {
             segment.release();
         }
@@ -182,29 +251,5 @@ final class LogReader {
                         cursor.recordStart(),
                         "entry " + index + " should be there, but "
                                 + (cursor.failureReason().isEmpty() ? "is not" : cursor.failureReason())));
-    }
-
-    static SegmentCursor find(Segment segment, long index, Checksum checksum) throws IOException {
-        SegmentCursor cursor = find(segment, index, checksum, POINT_BUFFER);
-        if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
-                || cursor.header().index() != index) {
-            throw new IOException(segment.name + " has no entry " + index + " at " + cursor.recordStart());
-        }
-        return cursor;
-    }
-
-    /** Returns a cursor at the entry, found from the nearest indexed record before it. */
-    static SegmentCursor find(Segment segment, long index, Checksum checksum, int bufferBytes) throws IOException {
-        long first = segment.firstIndex();
-        long point = segment.sparseIndex.floor((int) (index - first));
-        SegmentCursor cursor =
-                new SegmentCursor(segment.file(), point & 0xFFFFFFFFL, segment.capacity, checksum, bufferBytes);
-        for (long i = first + (point >>> 32); i < index; i++) {
-            if (cursor.nextHeader() != SegmentCursor.ReadResult.RECORD
-                    || cursor.header().index() != i) {
-                break; // reading the entry itself will report the corruption
-            }
-        }
-        return cursor;
     }
 }

@@ -112,7 +112,7 @@ final class LogRecovery {
     private void makeTailDurable(Segment last) throws IOException {
         long next = Math.max(last.firstIndex(), Math.max(durableWatermark, snapshotIndex) + 1);
         boolean suspect = next <= last.lastIndex();
-        last.rewrite(suspect ? LogReader.find(last, next, parts.checksum).recordStart() : last.end());
+        last.rewrite(suspect ? parts.records.header(last, next).recordStart() : last.end());
         parts.watermark.write(parts.state.generation(), recovered.last());
     }
 

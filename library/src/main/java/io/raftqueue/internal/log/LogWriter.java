@@ -123,6 +123,7 @@ final class LogWriter {
         }
         for (Entry entry : entries) {
             parts.tail.add(entry); // first, because it may be only in this cache
+            BlockChecksums.onAppend(parts.metadata, segment, segment.end(), entry);
             segment.recordAppend(entry.index(), RecordFormat.sizeOf(entry));
         }
         written = entries.get(entries.size() - 1).index();
@@ -347,7 +348,7 @@ final class LogWriter {
         if (segment == null) {
             throw new IllegalArgumentException("entry " + index + " is not in the log");
         }
-        return LogReader.find(segment, index, parts.checksum).recordStart();
+        return parts.records.header(segment, index).recordStart();
     }
 
     /**

@@ -94,6 +94,7 @@ final class RecoveredLog {
                 return cursor;
             }
             checkOrder(segment, cursor.recordStart(), entry.index(), entry.term(), segment.isEmpty());
+            BlockChecksums.onAppend(parts.metadata, segment, cursor.recordStart(), entry);
             segment.recordAppend(entry.index(), cursor.recordBytes());
             parts.terms.add(entry.index(), entry.term());
             if (entry.internal()) {

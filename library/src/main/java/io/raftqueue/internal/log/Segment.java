@@ -5,6 +5,7 @@ import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One segment file, with the range of its entries and the offsets of some. The file is opened when it is needed, and
@@ -33,9 +34,10 @@ final class Segment {
     private volatile long releasedMessages;
 
     @GuardedBy("this")
-    private @org.jspecify.annotations.Nullable DiskFile file;
+    private @Nullable DiskFile file;
 
     private volatile boolean summarized;
+    private volatile @Nullable MetadataCache metadata;
 
     @GuardedBy("this")
     private int refCount;
@@ -137,6 +139,12 @@ final class Segment {
 
     void markSummarized() {
         summarized = true;
+        sparseIndex.unload();
+    }
+
+    /** Makes {@link #delete()} free what the cache holds about this file. */
+    void forgetOnDelete(MetadataCache cache) {
+        metadata = cache;
     }
 
     /** Whether the file was deleted or permanently closed. */
@@ -193,6 +201,10 @@ final class Segment {
             file(); // a reader may not have opened it yet
         }
         closed = true;
+        MetadataCache cache = metadata;
+        if (cache != null) {
+            cache.forget(name, capacity);
+        }
         disk.delete(name);
         if (refCount == 0) {
             closeFile();

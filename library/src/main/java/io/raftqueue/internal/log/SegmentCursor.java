@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the records of a segment sequentially. Never reads beyond the segment, even if a length is corrupt. */
@@ -79,6 +80,18 @@ final class SegmentCursor {
         }
         position += RecordFormat.HEADER_BYTES + (long) h.length();
         return ReadResult.RECORD;
+    }
+
+    /** Like {@link #nextHeader()}, but returns whether it is the header of the record with this index. */
+    boolean nextHeaderIs(long index) throws IOException {
+        return nextHeader() == ReadResult.RECORD && header().index() == index;
+    }
+
+    /** Starts the checksum of the record whose header was read last. The caller adds the payload. */
+    CRC32C startChecksum() {
+        CRC32C crc = checksum.start();
+        crc.update(headerBytes, 0, RecordFormat.CHECKSUM_OFFSET);
+        return crc;
     }
 
     private void read(ByteBuffer target, long from) throws IOException {

@@ -12,7 +12,7 @@
  *       {@code TailCache}.
  *   <li>Bodies: {@link io.raftqueue.internal.log.MessageIndex} (which entry has a body, and whether it is still
  *       needed), with {@code QueueBodies} for one queue and {@code RunList} for the locations; {@code BodyStore} reads
- *       them.
+ *       them. {@code PartialRecord}, {@code BlockChecksums} and {@code ReadAhead} keep a scattered read small.
  *   <li>{@code SnapshotStore} and {@code SnapshotFile}; then {@code Reclaimer} and {@code Compaction}, which free disk
  *       space.
  *   <li>Startup: {@code LogComponents}, {@code LogRecovery}, {@code RecoveredLog}.
@@ -52,6 +52,8 @@
  *   <li>A new generation starts atomically: {@code RecoveryScenariosTest}.
  *   <li>A snapshot is installed atomically: {@code SnapshotTransferTest}.
  *   <li>Disk usage is proportional to the waiting messages: {@code SpaceAmplificationTest}.
+ *   <li>Bytes read are proportional to the messages read, in any order and with bounded memory:
+ *       {@code ScatteredReadsTest}.
  *   <li>Data written by older releases is readable: {@code GoldenBytesTest}, {@code OlderDirectoryTest}.
  * </ul>
  */

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.text.Name;
+import io.raftqueue.internal.wire.ByteSource;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -145,11 +146,29 @@ public final class CommandCodec {
 
     /** Extracts the encoded message (see {@link MessageCodec}) in a slot, without decoding the rest of the batch. */
     public static byte[] message(byte[] batch, int slot) {
-        WireReader in = open(batch, 0);
+        ByteSource.Range range = locate(ByteSource.of(batch), slot);
+        return Arrays.copyOfRange(batch, range.from(), range.to());
+    }
+
+    /** Returns the position of the message in a slot. Accesses only the head of the batch and three of its ends. */
+    public static ByteSource.Range locate(ByteSource batch, int slot) {
+        WireReader in = open(batch.bytes(0, Math.min(batch.length(), MAX_BATCH_OVERHEAD)), 0);
         in.skip(16);
         in.getVarint();
         in.getVarint();
-        return new Bodies(in, batch).at(slot, in);
+        int maxCount = (batch.length() - in.position()) / (4 + MessageCodec.MIN_SIZE);
+        int count = (int) in.getVarint(0, maxCount, "number of messages");
+        if (slot < 0 || slot >= count) {
+            throw in.malformed("no slot " + slot + " among " + count + " messages");
+        }
+        int ends = in.position();
+        int size = batch.intAt(ends + 4 * (count - 1));
+        int from = slot == 0 ? 0 : batch.intAt(ends + 4 * (slot - 1));
+        int to = batch.intAt(ends + 4 * slot);
+        if (from < 0 || to <= from || to > size || size > batch.length() - ends - 4 * count) {
+            throw in.malformed("a message from byte " + from + " to " + to + " of bodies of " + size + " bytes");
+        }
+        return new ByteSource.Range(batch.length() - size + from, batch.length() - size + to);
     }
 
     /** Returns the number of slots in an encoded batch. */
@@ -367,16 +386,6 @@ public final class CommandCodec {
                                     batch,
                                     start + (first + i == 0 ? 0 : in.intAt(ends + 4 * (first + i - 1))),
                                     start + in.intAt(ends + 4 * (first + i))));
-        }
-
-        byte[] at(int slot, WireReader in) {
-            if (slot < 0 || slot >= count) {
-                throw in.malformed("no slot " + slot + " among " + count + " messages");
-            }
-            int from = slot == 0 ? 0 : in.intAt(ends + 4 * (slot - 1));
-            int to = in.intAt(ends + 4 * slot);
-            check(from, to, in);
-            return Arrays.copyOfRange(batch, start + from, start + to);
         }
 
         void end(WireReader in) {

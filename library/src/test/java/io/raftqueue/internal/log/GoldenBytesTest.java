@@ -152,7 +152,7 @@ class GoldenBytesTest {
     void compactedRecordAndTransferFrame() {
         byte[] payload = CompactedFileWriter.payload(77, 11, List.of(new byte[] {1, 2}, new byte[] {3}));
         assertThat(hex(payload)).isEqualTo("000000000000004d000000000000000b0000000200000002010200000001" + "03");
-        assertThat(CompactedFile.bodyAt(payload, 1)).containsExactly(3);
+        assertThat(CompactedRecord.bodies(payload, 1, 0).get(0)).containsExactly(3);
         assertThat(hex(TransferFormat.frame(TransferFormat.MESSAGES, payload))).isEqualTo(FRAME);
     }
 

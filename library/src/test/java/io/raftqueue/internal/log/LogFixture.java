@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.consensus.Entry;
 import io.raftqueue.internal.log.disk.DiskDirectory;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
-import java.nio.ByteBuffer;
+import io.raftqueue.internal.wire.ByteSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,15 +21,7 @@ final class LogFixture implements AutoCloseable {
             .withWatermark(0, 0);
 
     /** Reads test bodies: the payload is a sequence of (length, bytes). */
-    static final BodyReader BODIES = (payload, slot) -> {
-        ByteBuffer b = ByteBuffer.wrap(payload);
-        for (int i = 0; i < slot; i++) {
-            b.position(b.position() + 4 + b.getInt(b.position()));
-        }
-        byte[] body = new byte[b.getInt()];
-        b.get(body);
-        return body;
-    };
+    static final BodyReader BODIES = bodiesFrom(0);
 
     final DiskDirectory disk;
     final DataDirectory directory;
@@ -39,6 +31,17 @@ final class LogFixture implements AutoCloseable {
         this.disk = disk;
         this.directory = DataDirectory.open(disk, "node01", () -> INCARNATION);
         this.log = directory.openLog(options, bodies, LogFixture::runAsBackgroundTask);
+    }
+
+    /** Reads a sequence of (length, bytes) that begins at this position of the payload. */
+    static BodyReader bodiesFrom(int start) {
+        return (payload, slot) -> {
+            int at = start;
+            for (int i = 0; i < slot; i++) {
+                at += 4 + payload.intAt(at);
+            }
+            return new ByteSource.Range(at + 4, at + 4 + payload.intAt(at));
+        };
     }
 
     /** Runs a task as a background thread would: an OutOfMemoryError ends only the task. */

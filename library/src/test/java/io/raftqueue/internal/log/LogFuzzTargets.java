@@ -185,8 +185,11 @@ public final class LogFuzzTargets {
     private static boolean compacted(byte[] file) throws IOException {
         SimulatedDisk disk = new SimulatedDisk();
         disk.put(COMPACTED, file);
-        CompactedFile compacted =
-                CompactedFile.open(disk, COMPACTED, 1, LogFixture.INCARNATION, ChecksumFixups.FIXTURE_CHECKSUM);
+        CompactedFile compacted = CompactedFile.open(
+                new RecordFinder(disk, ChecksumFixups.FIXTURE_CHECKSUM, new MetadataCache(1 << 20)),
+                COMPACTED,
+                1,
+                LogFixture.INCARNATION);
         FileFuzzTarget.check(compacted.segment.messages() <= file.length, "no more messages than fit into the file");
         FailureGate gate = new FailureGate(disk.path());
         compacted
@@ -195,7 +198,7 @@ public final class LogFuzzTargets {
                     byte[] record = compacted.read(entry, gate, disk.path());
                     FileFuzzTarget.check(record != null, "an indexed record is readable");
                     for (int i = 0; i < count; i++) {
-                        CompactedFile.bodyAt(record, slot + i);
+                        CompactedRecord.bodies(record, slot + i, 0);
                     }
                 }));
         return true;

@@ -18,15 +18,7 @@ import java.util.TreeMap;
  */
 final class LogQueueModel {
     /** Payload: u8 operation, i64 queue, i32 count; a send then has the bodies as length and bytes. */
-    static final BodyReader BODIES = (payload, slot) -> {
-        ByteBuffer b = ByteBuffer.wrap(payload).position(13);
-        for (int i = 0; i < slot; i++) {
-            b.position(b.position() + 4 + b.getInt(b.position()));
-        }
-        byte[] body = new byte[b.getInt()];
-        b.get(body);
-        return body;
-    };
+    static final BodyReader BODIES = LogFixture.bodiesFrom(13);
 
     final SegmentedLog log;
     final TreeMap<Long, long[]> queues = new TreeMap<>();

@@ -86,7 +86,7 @@ class RestartAfterEveryCommandTest {
         }
 
         private SegmentedLog open() {
-            return LogFixture.open(disk, LogFixture.SMALL, CommandCodec::message).log;
+            return LogFixture.open(disk, LogFixture.SMALL, CommandCodec::locate).log;
         }
 
         void step() {

@@ -21,6 +21,7 @@ final class SlowDisk implements DiskDirectory {
     private final DiskDirectory disk;
     private final AtomicReference<Delay> next = new AtomicReference<>();
     private final AtomicLong bytesRead = new AtomicLong();
+    private final AtomicLong reads = new AtomicLong();
 
     private volatile boolean skipZeros;
 
@@ -40,6 +41,10 @@ final class SlowDisk implements DiskDirectory {
     /** Leaves holes in snapshot files in place of zeros, so that a huge one takes no space. */
     void skipZerosOfSnapshots() {
         skipZeros = true;
+    }
+
+    long reads() {
+        return reads.get();
     }
 
     private void beforeOperation(String operation) throws IOException {
@@ -174,6 +179,7 @@ final class SlowDisk implements DiskDirectory {
             synchronized (disk) {
                 int read = file.read(target, position);
                 bytesRead.addAndGet(read);
+                reads.incrementAndGet();
                 return read;
             }
         }

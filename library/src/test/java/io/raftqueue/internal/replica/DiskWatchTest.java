@@ -6,6 +6,7 @@ import io.raftqueue.internal.log.DataDirectory;
 import io.raftqueue.internal.log.LogOptions;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
+import io.raftqueue.internal.queue.CommandCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ class DiskWatchTest {
 
     private final SimulatedDisk device = new SimulatedDisk().capacity(64 << 20);
     private final SegmentedLog log = DataDirectory.open(device, "node01", () -> new UUID(1, 1))
-            .openLog(LogOptions.defaults().withWatermark(32 << 20, 0.99), (payload, slot) -> payload, task -> {});
+            .openLog(LogOptions.defaults().withWatermark(32 << 20, 0.99), CommandCodec::locate, task -> {});
     private final DiskWatch watch = new DiskWatch(log, Runnable::run);
     private final List<String> reports = new ArrayList<>();
     private long now;

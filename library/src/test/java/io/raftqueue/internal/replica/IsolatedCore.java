@@ -18,6 +18,7 @@ import io.raftqueue.internal.net.PeerMessage;
 import io.raftqueue.internal.net.PeerNetwork;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.replica.status.PublishedStatus;
+import io.raftqueue.internal.wire.ByteSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,9 @@ public final class IsolatedCore {
     public Environment environment(Begin begin) {
         DataDirectory directory = DataDirectory.open(disk, "node02", () -> SELF);
         SegmentedLog log = directory.openLog(
-                LogOptions.defaults().withSegmentBytes(segmentBytes).withWatermark(0, 0), (b, i) -> b, diskWork::add);
+                LogOptions.defaults().withSegmentBytes(segmentBytes).withWatermark(0, 0),
+                (b, i) -> new ByteSource.Range(0, b.length()),
+                diskWork::add);
         return new Environment(
                 new LocalNode(directory.identity(), "./node02", "app2:3001", "", begin, directory::adoptCluster),
                 ConsensusOptions.defaults(),

@@ -14,6 +14,7 @@ import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.replica.call.ClientSession.Submission;
 import io.raftqueue.internal.replica.call.OpenCall;
+import io.raftqueue.internal.wire.ByteSource;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.SplittableRandom;
@@ -180,11 +181,11 @@ final class SimulatedMember extends NoOpEvents {
         dirty = true;
     }
 
-    private byte[] body(byte[] batch, int slot) {
+    private ByteSource.Range body(ByteSource batch, int slot) {
         if (noMemoryForBodies) {
             throw new OutOfMemoryError("Java heap space");
         }
-        return CommandCodec.message(batch, slot);
+        return CommandCodec.locate(batch, slot);
     }
 
     String brief() {

@@ -68,7 +68,7 @@ public final class BackupRestore {
         disk.sync();
         BackupReader.Content content;
         try (DataDirectory data = DataDirectory.open(disk, "", UUID::randomUUID)) {
-            try (SegmentedLog log = data.openLog(LogOptions.defaults(), CommandCodec::message, Runnable::run)) {
+            try (SegmentedLog log = data.openLog(LogOptions.defaults(), CommandCodec::locate, Runnable::run)) {
                 content = BackupReader.restore(backup, log);
             }
             data.beginGeneration(UUID.randomUUID());

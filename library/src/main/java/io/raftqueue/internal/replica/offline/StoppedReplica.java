@@ -44,7 +44,7 @@ public final class StoppedReplica implements AutoCloseable {
         StoppedReplica replica = null;
         boolean opened = false;
         try {
-            replica = new StoppedReplica(StoppedLog.open(directory, CommandCodec::message, salvage));
+            replica = new StoppedReplica(StoppedLog.open(directory, CommandCodec::locate, salvage));
             replica.apply(salvage);
             opened = true;
             return replica;

@@ -119,7 +119,7 @@ final class ReplicaStack {
                 tls.setMemberId(directory.identity().name());
             }
             this.log = directory.openLog(
-                    logOptions(options, heap.limits()), CommandCodec::message, task -> run(preallocator, task));
+                    logOptions(options, heap.limits()), CommandCodec::locate, task -> run(preallocator, task));
             undo.add(log::close);
             String raftAddress = raftAddress();
             this.raft = new RaftThread(clock, heap.limits(), onFailure);
