@@ -44,7 +44,9 @@ class ArchitectureTest {
     private static final String PLATFORM = INTERNAL + "platform..";
     private static final String TIME = INTERNAL + "time..";
 
-    private static final String[] DETERMINISTIC = {INTERNAL + "wire..", INTERNAL + "queue..", INTERNAL + "consensus.."};
+    private static final String[] DETERMINISTIC = {
+        INTERNAL + "wire..", INTERNAL + "packed..", INTERNAL + "queue..", INTERNAL + "consensus.."
+    };
 
     /** The uses of real time that remain, as class and member: defaults, the lifetime of threads, and waiting for memory. */
     private static final Set<String> REAL_TIME = Set.of(
@@ -78,7 +80,8 @@ class ArchitectureTest {
                 rule(PLATFORM),
                 rule(INTERNAL + "lifecycle..", "org.slf4j.."),
                 rule(INTERNAL + "heap.."),
-                rule(INTERNAL + "queue..", INTERNAL + "text..", INTERNAL + "wire.."),
+                rule(INTERNAL + "packed..", INTERNAL + "wire.."),
+                rule(INTERNAL + "queue..", INTERNAL + "packed..", INTERNAL + "text..", INTERNAL + "wire.."),
                 rule(INTERNAL + "consensus..", INTERNAL + "wire.."),
                 rule(
                         INTERNAL + "log..",

@@ -8,7 +8,7 @@ package io.raftqueue.internal.heap;
  * must fit into the remaining quarter together: {@code MemoryLimitsTest} adds them up. A buffer accepts one item that is
  * larger than its limit, or that item would never pass.
  *
- * <p>Limits of the replicated state, such as the number of idempotency keys or the 64 MiB of settled deliveries, are not
+ * <p>Limits of the replicated state, such as the number of idempotency keys or of settled deliveries, are not
  * here: they must be equal on all members. The heap that this state uses counts toward {@link #stateForSends}.
  *
  * @param heap the maximum heap size
@@ -41,7 +41,7 @@ public record MemoryLimits(long heap) {
 
     /**
      * Tracked messages, idempotency keys and the records of settled deliveries and recent takes, plus requests in
-     * flight. Above this limit, sends that add a tracked message or a key are rejected.
+     * flight. Above this limit, sends that add a tracked message or a key to a large queue are rejected.
      */
     public long stateForSends() {
         return heap / 2;
@@ -52,9 +52,9 @@ public record MemoryLimits(long heap) {
         return heap / 8 * 5;
     }
 
-    /** Dead letters. Above it nothing is leased, because a leased message may become one. */
-    public long deadLetters() {
-        return heap / 4;
+    /** What the state may reach through queues that hold little of it, after the large ones have been stopped. */
+    public long stateWithReserve() {
+        return heap / 16 * 11;
     }
 
     /** Messages that were fetched and have not reached their callers. */

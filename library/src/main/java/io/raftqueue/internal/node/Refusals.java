@@ -46,17 +46,18 @@ final class Refusals {
         return switch (refused.reason()) {
             case QUEUE_FULL -> queueFull(queue);
             case TOO_MANY_QUEUES ->
-                new QueueFullException("queue " + queue + " was not created: there are " + QueueState.DEFAULT_MAX_QUEUES
-                        + " queues, which is the maximum; delete one");
+                new QueueFullException(
+                        "queue " + queue + " was not created: the maximum is " + QueueState.MAX_QUEUES + " queues, or "
+                                + QueueState.DEFAULT_MAX_QUEUES + " while a member runs an older release; delete one");
             case KEY_REUSED ->
                 new KeyReusedException("nothing was sent to queue " + queue
                         + ": " + (number == 0 ? "its key" : "the key of " + Payloads.describe(number, ""))
                         + " belongs to a message with different content, sent within the deduplication window of "
                         + TimeText.of(node.settings(queue).deduplicationWindow()));
             case TOO_MANY_KEYS ->
-                new OverloadedException("not applied: nothing was sent to queue " + queue
-                        + ": the limit on idempotency keys is reached; send without a key, or retry when "
-                        + "older keys have expired");
+                new OverloadedException(
+                        "not applied: nothing was sent to queue " + queue
+                                + ": the limit on idempotency keys is reached, and this queue has used up its share of them; send without a key, shorten its deduplicationWindow, or retry when older keys have expired");
             case EXPIRES_FIRST -> throw expiresBeforeDelivery(queue, number);
             case TOO_LARGE ->
                 new MessageTooLargeException("nothing was sent: " + Payloads.describe(number, "the message")

@@ -61,7 +61,11 @@ final class AtomicSend {
     private final List<OutgoingMessage> sendings;
     private final IntFunction<String> queueAt;
     private final TreeMap<String, Target> targets = new TreeMap<>();
-    private @Nullable TrackedMessage acked;
+
+    /** The message that the command acknowledges; 0 for none. */
+    private long ackedQueue;
+
+    private long ackedId;
 
     /**
      * @param queueAt returns the queue of the message at a position
@@ -76,7 +80,8 @@ final class AtomicSend {
 
     /** Like {@link #check}, for a command that also removes this message, which frees its capacity and its name. */
     Result.@Nullable Refused checkWithAck(QueueData queue, TrackedMessage message) {
-        acked = message;
+        ackedQueue = queue.uid();
+        ackedId = message.id;
         Target target = new Target(queue, 0);
         target.messages = -1;
         target.bytes = -message.bytes;
@@ -92,7 +97,7 @@ final class AtomicSend {
             OutgoingMessage item = sendings.get(i);
             Target target = targets.computeIfAbsent(queueAt.apply(i), name -> new Target(queues.find(name), position));
             MessageBody message = item.message();
-            IdempotencyKeys.Sent previous = findPreviousSend(target, message);
+            KeyTable.Key previous = findPreviousSend(target, message);
             boolean keyed = keys != Keys.IGNORED
                     && message.key() != null
                     && target.settings.get(Setting.DEDUPLICATION_WINDOW) > 0;
@@ -121,7 +126,8 @@ final class AtomicSend {
             Long earlier = target.newNames.get(name);
             TrackedMessage waiting = earlier != null || target.queue == null
                     ? null
-                    : deliverableHolder(target.queue, target.queue.tracked.names.hash(name));
+                    : deliverableHolder(
+                            target.queue, target.queue.tracked.names().hash(name));
             if (earlier != null || waiting != null) {
                 if (keeps(item, waiting)) {
                     return;
@@ -138,8 +144,9 @@ final class AtomicSend {
 
     /** Returns the waiting message that a send of this name replaces or keeps. Any other holder only loses the name. */
     private @Nullable TrackedMessage deliverableHolder(QueueData queue, UUID name) {
-        TrackedMessage waiting = queue.tracked.names.waiting(name);
-        return waiting == null || waiting == acked || DeliveryRules.isExhausted(queue, waiting) ? null : waiting;
+        TrackedMessage waiting = queue.tracked.names().waiting(name);
+        boolean isAcked = waiting != null && queue.uid() == ackedQueue && waiting.id == ackedId;
+        return waiting == null || isAcked || DeliveryRules.isExhausted(queue, waiting) ? null : waiting;
     }
 
     /**
@@ -168,7 +175,7 @@ final class AtomicSend {
             newKeys += target.newKeys.size();
             newQueues += target.queue == null ? 1 : 0;
         }
-        if (newKeys > 0 && !batch.sends.keys.hasCapacityFor(newKeys, batch.time)) {
+        if (newKeys > 0 && !batch.sends.keys.hasCapacityFor(newKeys, batch.time) && !hasKeyReserveFor(newKeys)) {
             return new Result.Refused(Refusal.TOO_MANY_KEYS);
         }
         for (Target target : targets.values()) {
@@ -182,7 +189,13 @@ final class AtomicSend {
         return queues.hasCapacityFor(newQueues) ? null : new Result.Refused(Refusal.TOO_MANY_QUEUES);
     }
 
-    private IdempotencyKeys.@Nullable Sent findPreviousSend(Target target, MessageBody message) {
+    private boolean hasKeyReserveFor(int newKeys) {
+        return targets.values().stream()
+                .filter(target -> !target.newKeys.isEmpty())
+                .allMatch(target -> batch.sends.keys.hasReserveFor(target.queue, target.newKeys.size(), newKeys));
+    }
+
+    private KeyTable.@Nullable Key findPreviousSend(Target target, MessageBody message) {
         String key = message.key();
         return key == null || keys == Keys.IGNORED || target.queue == null
                 ? null
@@ -201,7 +214,7 @@ final class AtomicSend {
 
     private SendOutcome store(String name, Target target, OutgoingMessage item, int slot) {
         MessageBody message = item.message();
-        IdempotencyKeys.Sent previous = findPreviousSend(target, message);
+        KeyTable.Key previous = findPreviousSend(target, message);
         if (previous != null) {
             return new SendOutcome(previous.id(), SendOutcome.Kind.DUPLICATE, 0, 0);
         }
@@ -228,14 +241,15 @@ final class AtomicSend {
     /** Frees the name for the next message of the queue, unless the waiting message is kept. */
     private SendOutcome takeName(QueueData queue, OutgoingMessage item) {
         UUID name =
-                queue.tracked.names.hash(Objects.requireNonNull(item.message().name()));
+                queue.tracked.names().hash(Objects.requireNonNull(item.message().name()));
         TrackedMessage waiting = deliverableHolder(queue, name);
-        TrackedMessage leased = queue.tracked.names.leased(name);
+        TrackedMessage leased = queue.tracked.names().leased(name);
         long leasedId = leased == null ? 0 : leased.id;
         if (waiting == null) {
-            TrackedMessage holder = queue.tracked.names.holder(name);
+            TrackedMessage holder = queue.tracked.names().holder(name);
             if (holder != null) {
-                queue.tracked.supersede(holder);
+                holder.lostName = true;
+                queue.tracked.update(holder);
             }
             return new SendOutcome(queue.nextId(), SendOutcome.Kind.STORED, 0, leasedId);
         }

@@ -4,7 +4,6 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayDeque;
 import java.util.Iterator;
-import java.util.Map;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +49,7 @@ final class Backlog {
 
     private ArrayDeque<BacklogBucket> buckets = new ArrayDeque<>();
 
-    /** The number of buckets charged to the budget. */
+    /** The number of buckets that the budget knows of. */
     private int chargedBuckets;
 
     /** The number of messages per bucket at level 1; 0 at higher levels. */
@@ -85,6 +84,10 @@ final class Backlog {
         bucketSize = level == 1 ? 1 : 0;
     }
 
+    long heapBytes() {
+        return (long) BucketBudget.BUCKET_BYTES * buckets.size();
+    }
+
     long messages() {
         return messages;
     }
@@ -106,9 +109,11 @@ final class Backlog {
         if (bucketSize > 0) {
             addAtLevel1(size, sentAtMillis);
         } else {
-            long resolution = hasByteLimit ? budget.limitFor(chargedBuckets) / MAX_BUCKETS : 1;
-            if (buckets.size() >= resolution * MAX_BUCKETS) {
-                merge(totalBytes / (resolution * BYTE_SHARE), messages / (resolution * MESSAGE_SHARE));
+            long limit = budget.limitFor(chargedBuckets, hasByteLimit);
+            if (buckets.size() >= limit) {
+                merge(
+                        totalBytes / (limit * BYTE_SHARE / MAX_BUCKETS),
+                        messages / (limit * MESSAGE_SHARE / MAX_BUCKETS));
             }
             buckets.add(new BacklogBucket(1, size, sentAtMillis));
         }
@@ -119,14 +124,13 @@ final class Backlog {
     }
 
     private void updateBudget() {
-        int charged = Math.max(0, buckets.size() - MAX_BUCKETS);
-        budget.adjust(charged - chargedBuckets);
-        chargedBuckets = charged;
+        budget.adjust(chargedBuckets, buckets.size());
+        chargedBuckets = buckets.size();
     }
 
     /** Releases the budget when the queue is deleted. */
     void drop() {
-        budget.adjust(-chargedBuckets);
+        budget.adjust(chargedBuckets, 0);
     }
 
     /** Appends a hole for a tracked message. Not used at level 1. */
@@ -312,25 +316,16 @@ final class Backlog {
 
     /** Marks the positions of these ids as holes. */
     void markHoles(IdRuns ids, LongUnaryOperator position) {
-        if (ids.isEmpty()) {
-            return;
-        }
-        Iterator<BacklogBucket> all = buckets.iterator();
-        BacklogBucket bucket = all.next();
-        long end = bucket.count;
-        for (Map.Entry<Long, Long> run : ids.runs()) {
-            long at = position.applyAsLong(run.getKey());
-            long runEnd = position.applyAsLong(run.getValue());
-            while (at < runEnd) {
-                while (end <= at) {
-                    bucket = all.next();
-                    end += bucket.count;
-                }
-                long next = Math.min(runEnd, end);
-                bucket.holes += next - at;
+
+        ids.forEach((from, to) -> {
+            long end = position.applyAsLong(to);
+            for (long at = position.applyAsLong(from); at < end; ) {
+                Search bucket = find(at);
+                long next = Math.min(end, bucket.end);
+                bucket.found.holes += next - at;
                 at = next;
             }
-        }
+        });
     }
 
     private void addAtLevel1(long size, long sentAtMillis) {

@@ -1,9 +1,10 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Arrays;
 
 /**
  * A sequence of bodies that the log stores under one uid, numbered in arrival order. The log deletes them in that
@@ -13,15 +14,18 @@ final class BodyQueue {
     /** The approximate log overhead per body. */
     private static final int FRAME_BYTES = 64;
 
-    /** A run of released bodies that follows a live one. */
-    private record Gap(long count, long bytes) {}
+    // The columns of a gap.
+    private static final int FIRST = 0;
+    private static final int COUNT = 1;
+    private static final int BYTES = 2;
 
     private final long uid;
 
     /** The first body that the log must keep, or the next body to be added. */
     private long first;
 
-    private final TreeMap<Long, Gap> gaps = new TreeMap<>();
+    /** The runs of released bodies that follow a live one. */
+    private final PackedTable gaps = PackedTable.withKey();
 
     /** The number of bodies in the gaps, and their payload bytes. */
     private long dead;
@@ -37,6 +41,11 @@ final class BodyQueue {
         return uid;
     }
 
+    /** Returns the approximate bytes of the released bodies below {@code end}, given that at most so many are live. */
+    long deadBytesBelow(long end, long live) {
+        return dead == 0 ? 0 : deadBytes() / dead * Math.min(dead, Math.max(0, end - first - live));
+    }
+
     /** Returns the bytes of released bodies that the log cannot delete yet. */
     long deadBytes() {
         return estimatedLogBytes(dead, deadBytes);
@@ -47,62 +56,72 @@ final class BodyQueue {
         return FRAME_BYTES * bodies + payloadBytes;
     }
 
+    private static long end(Row gap) {
+        return gap.get(FIRST) + gap.get(COUNT);
+    }
+
     /** Releases the bodies {@code body … body+count-1}. */
     void release(long body, long count, long bytes, ChangeRuns runs) {
         if (count == 0) {
             return;
         }
-        if (body == first && gaps.isEmpty()) {
-            first += count;
-            runs.removed(uid, body, count);
+        long length = count;
+        long size = bytes;
+        Row after = gaps.find(body + count);
+        if (after != null) {
+            length += after.get(COUNT);
+            size += after.get(BYTES);
+            dead -= after.get(COUNT);
+            deadBytes -= after.get(BYTES);
+            gaps.remove(body + count);
+        }
+        if (body == first) {
+            first += length;
+            runs.removed(uid, body, length);
             return;
         }
-        addGap(body, count, bytes);
-        Map.Entry<Long, Gap> next = gaps.firstEntry();
-        if (next.getKey() == first) {
-            gaps.remove(first);
-            dead -= next.getValue().count();
-            deadBytes -= next.getValue().bytes();
-            runs.removed(uid, first, next.getValue().count());
-            first += next.getValue().count();
+        dead += length;
+        deadBytes += size;
+        Row before = gaps.floor(body - 1);
+        if (before != null && end(before) == body) {
+            gaps.put(before.get(FIRST), before.get(COUNT) + length, before.get(BYTES) + size);
+        } else {
+            gaps.put(body, length, size);
         }
     }
 
-    private void addGap(long body, long count, long bytes) {
-        long from = body;
-        long mergedCount = count;
-        long mergedBytes = bytes;
-        dead += count;
-        deadBytes += bytes;
-        Map.Entry<Long, Gap> before = gaps.lowerEntry(body);
-        if (before != null && before.getKey() + before.getValue().count() == body) {
-            from = before.getKey();
-            mergedCount += before.getValue().count();
-            mergedBytes += before.getValue().bytes();
+    /** Returns the numbers of up to {@code limit} of the oldest live bodies that precede a gap, in order. */
+    long[] oldestPinning(int limit) {
+        long[] bodies = new long[limit];
+        int count = 0;
+        long body = first;
+        for (Row gap = gaps.first(); gap != null && count < limit; gap = gap.next()) {
+            while (body < gap.get(FIRST) && count < limit) {
+                bodies[count++] = body++;
+            }
+            body = end(gap);
         }
-        Gap after = gaps.remove(body + count);
-        if (after != null) {
-            mergedCount += after.count();
-            mergedBytes += after.bytes();
-        }
-        gaps.put(from, new Gap(mergedCount, mergedBytes));
+        return Arrays.copyOf(bodies, count);
     }
 
-    int gapCount() {
-        return gaps.size();
+    long heapBytes() {
+        return gaps.heapBytes();
     }
 
     /** @param next the number of the next body */
-    void write(WireWriter out, long next) {
-        out.putVarint(next - first);
-        out.putVarint(gaps.size());
-        long previous = first;
-        for (Map.Entry<Long, Gap> gap : gaps.entrySet()) {
-            out.putVarint(gap.getKey() - previous - 1);
-            out.putVarint(gap.getValue().count() - 1);
-            out.putVarint(gap.getValue().bytes());
-            previous = gap.getKey() + gap.getValue().count();
-        }
+    void write(Image image, long next) {
+        long start = first;
+        image.out().putVarint(next - start);
+        image.add(gaps, (frozen, out) -> {
+            out.putVarint(frozen.size());
+            long previous = start;
+            for (Row gap = frozen.first(); gap != null; gap = gap.next()) {
+                out.putVarint(gap.get(FIRST) - previous - 1);
+                out.putVarint(gap.get(COUNT) - 1);
+                out.putVarint(gap.get(BYTES));
+                previous = end(gap);
+            }
+        });
     }
 
     static BodyQueue read(WireReader in, long uid, long next) {
@@ -116,7 +135,7 @@ final class BodyQueue {
                 throw in.malformed("a gap beyond the last body");
             }
             long bytes = in.getVarint(0, Long.MAX_VALUE - bodies.deadBytes, "bytes of a gap");
-            bodies.gaps.put(from, new Gap(length, bytes));
+            bodies.gaps.put(from, length, bytes);
             bodies.dead += length;
             bodies.deadBytes += bytes;
             previous = from + length;

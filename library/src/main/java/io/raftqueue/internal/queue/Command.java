@@ -333,7 +333,7 @@ public sealed interface Command
                 Returned item = messages.get(i);
                 TrackedMessage restored = queue.putBack(item.id(), item.message(), batch.slot + i, batch);
                 if (restored != null) {
-                    batch.deliveries.onReturned(restored);
+                    batch.deliveries.onReturned(queue, restored);
                     count++;
                 }
             }

@@ -563,6 +563,7 @@ public sealed interface DeliveryCommand extends Command {
                     if (message != null) {
                         queue.bodies.rewrite(
                                 message, item.bodyQueue(), item.body(), batch.slot + i, batch.uids, batch.runs);
+                        queue.tracked.update(message);
                     }
                 }
             }

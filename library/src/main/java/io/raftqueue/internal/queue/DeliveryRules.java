@@ -69,16 +69,22 @@ final class DeliveryRules {
         this.limit = rules.limits().maxExpirations();
     }
 
-    /** Processes the leases, delays and TTLs that are due. Returns false if there were none. */
-    boolean processDue(QueueData queue) {
+    /**
+     * Processes the leases, delays and TTLs that are due, and continues purges. Returns false if there was nothing to do.
+     *
+     * @param dueQueues the number of queues that have something due
+     */
+    boolean processDue(QueueData queue, int dueQueues) {
         int before = processed;
+        int end = rules.isolatesQueues() ? Math.min(limit, before + Math.max(1, limit / dueQueues)) : limit;
         TrackedMessage message = queue.tracked.nextDue(time);
-        while (message != null && processed < limit) {
+        while (message != null && processed < end) {
             endLeaseOrDelay(queue, message);
             processed++;
             message = queue.tracked.nextDue(time);
         }
-        processed += expireRange(queue, limit - processed);
+        processed += expireRange(queue, end - processed);
+        processed += queue.releasePurged(end - processed, runs);
         TokenBucket rateLimit = queue.rateLimit();
         if (rateLimit != null && rateLimit.nextDue() <= time) {
             rateLimit.refill(time);
@@ -103,7 +109,9 @@ final class DeliveryRules {
     }
 
     private int expireRange(QueueData queue, int limit) {
-        boolean keep = queue.setting(Setting.KEEP_EXPIRED) == 1 && deadLetterCount.getAsLong() < MAX_KEPT_EXPIRED;
+        boolean keep = queue.setting(Setting.KEEP_EXPIRED) == 1
+                && queue.range().nextDue() <= time // counting dead letters visits every queue
+                && deadLetterCount.getAsLong() < MAX_KEPT_EXPIRED;
         return queue.expireRange(time, keep, diedAt(), limit, runs);
     }
 
@@ -231,8 +239,8 @@ final class DeliveryRules {
         for (TrackedMessage message : messages) {
             deliver(queue, message);
             message.consumer = lease.consumer();
-            if (lease.epochMillis() > 0 && message.firstDeliveredAtMillis() == 0) {
-                message.setFirstDeliveredAt(lease.epochMillis());
+            if (lease.epochMillis() > 0 && message.firstDeliveredAtMillis == 0) {
+                message.firstDeliveredAtMillis = lease.epochMillis();
             }
             if (alreadyTracked) {
                 queue.tracked.setState(message, StoredState.LEASED, until);
@@ -269,7 +277,7 @@ final class DeliveryRules {
                 head.deliveries,
                 entry,
                 millis,
-                withTime ? head.firstDeliveredAtMillis() : 0);
+                withTime ? head.firstDeliveredAtMillis : 0);
     }
 
     /** Returns the first run of these deliveries that can still be settled. */
@@ -379,7 +387,7 @@ final class DeliveryRules {
         return settle(extend.deliveries(), delivery -> {
             TrackedMessage message = find(queue, delivery);
             boolean held = message != null && message.state == StoredState.LEASED;
-            if (message == null || !(held || (queue.tracked.isAvailable(message) && !message.hasExpired(time)))) {
+            if (message == null || !(held || (message.available && !message.hasExpired(time)))) {
                 // The lease has expired, and since then the message has expired or another in its group has been
                 // leased.
                 return false;
@@ -447,11 +455,12 @@ final class DeliveryRules {
     }
 
     /** Invalidates the earlier deliveries of a message that was taken and then returned. */
-    void onReturned(TrackedMessage message) {
+    void onReturned(QueueData queue, TrackedMessage message) {
         if (message.deliveries > 0) {
             message.entry = index;
             message.fence();
             message.holder = node;
+            queue.tracked.update(message);
         }
     }
 
@@ -483,7 +492,7 @@ final class DeliveryRules {
      */
     private static List<TrackedMessage> deadLetters(QueueData queue, long id, int max) {
         List<TrackedMessage> deadLetters = new ArrayList<>();
-        for (TrackedMessage message : queue.tracked.from(id, StoredState.DEAD)) {
+        for (TrackedMessage message : queue.tracked.from(TrackedMessages.tags(StoredState.DEAD), id)) {
             if (deadLetters.size() == max || (id > 0 && message.id != id)) {
                 break;
             }

@@ -12,6 +12,7 @@ import java.util.TreeMap;
  */
 final class ExpiryIndex {
     private static final long TTL_PRECISION = 100;
+    private static final int BUCKET_BYTES = 104;
 
     private static final class ExpiryBucket {
         /** The end id, exclusive. */
@@ -38,6 +39,10 @@ final class ExpiryIndex {
 
     boolean isEmpty() {
         return buckets.isEmpty();
+    }
+
+    long heapBytes() {
+        return (long) BUCKET_BYTES * buckets.size();
     }
 
     long nextDue() {

@@ -1,24 +1,50 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
+import java.util.Objects;
 
 /** A run-length encoded set of ids: consecutive ids cost as much memory and time as one. */
 final class IdRuns {
-    /** Maps the first id of each run to its exclusive end. Runs are never adjacent. */
-    private final TreeMap<Long, Long> ends = new TreeMap<>();
+    private static final int FIRST = 0;
+    private static final int LENGTH = 1;
+
+    /** Receives a run as its first id and its exclusive end. */
+    interface Visitor {
+        void run(long from, long to);
+    }
+
+    /** Runs are never adjacent. */
+    private final PackedTable runs;
 
     private long count;
+
+    IdRuns() {
+        this(PackedTable.withKey(), 0);
+    }
+
+    private IdRuns(PackedTable runs, long count) {
+        this.runs = runs;
+        this.count = count;
+    }
+
+    /** Returns an independent copy, in constant time. */
+    IdRuns copy() {
+        return new IdRuns(runs.copy(), count);
+    }
+
+    private static long end(Row run) {
+        return run.get(FIRST) + run.get(LENGTH);
+    }
 
     long count() {
         return count;
     }
 
-    int runCount() {
-        return ends.size();
+    long heapBytes() {
+        return runs.heapBytes();
     }
 
     boolean isEmpty() {
@@ -26,75 +52,102 @@ final class IdRuns {
     }
 
     long first() {
-        return ends.firstKey();
+        return Objects.requireNonNull(runs.first()).get(FIRST);
     }
 
-    /** Returns the number of ids in the set that are smaller than {@code id}. */
+    /** Returns the number of ids in the set that are smaller than {@code id}. Reads every run before it. */
     long countBelow(long id) {
         if (count == 0) { // the usual case, asked several times for each message
             return 0;
         }
         long before = 0;
-        for (Map.Entry<Long, Long> run : ends.headMap(id).entrySet()) {
-            before += Math.min(id, run.getValue()) - run.getKey();
+        for (Row run = runs.first(); run != null && run.get(FIRST) < id; run = run.next()) {
+            before += Math.min(id, end(run)) - run.get(FIRST);
         }
         return before;
     }
 
+    /** Returns the id that is not in the set and has {@code id - countBelow(id) == rank}. Reads every run before it. */
+    long absentWithRank(long rank) {
+        long id = rank;
+        for (Row run = runs.first(); run != null && run.get(FIRST) <= id; run = run.next()) {
+            id += run.get(LENGTH);
+        }
+        return id;
+    }
+
     /** Returns the smallest id at or after {@code id} that is not in the set. */
     long nextAbsent(long id) {
-        Map.Entry<Long, Long> run = ends.floorEntry(id);
-        return run == null ? id : Math.max(id, run.getValue());
+        Row run = runs.floor(id);
+        return run == null ? id : Math.max(id, end(run));
     }
 
     /** Returns the smallest id at or after {@code id} that is in the set, or {@link Long#MAX_VALUE}. */
     long nextPresent(long id) {
-        Long run = ends.ceilingKey(id);
-        return nextAbsent(id) > id ? id : run == null ? Long.MAX_VALUE : run;
+        Row run = runs.ceiling(id);
+        return nextAbsent(id) > id ? id : run == null ? Long.MAX_VALUE : run.get(FIRST);
     }
 
     /** Adds {@code number} consecutive ids starting at {@code id}. None may be in the set already. */
     void add(long id, long number) {
-        Map.Entry<Long, Long> before = ends.lowerEntry(id);
-        Long followingEnd = ends.remove(id + number);
-        ends.put(
-                before != null && before.getValue() == id ? before.getKey() : id,
-                followingEnd == null ? id + number : followingEnd);
+        Row before = runs.floor(id - 1);
+        long from = before != null && end(before) == id ? before.get(FIRST) : id;
+        Row following = runs.find(id + number);
+        long to = following == null ? id + number : end(following);
+        if (following != null) {
+            runs.remove(id + number);
+        }
+        runs.put(from, to - from);
         count += number;
     }
 
-    /** Removes the first run and returns its length. */
-    long removeFirstRun() {
-        Map.Entry<Long, Long> run = ends.pollFirstEntry();
-        long length = run.getValue() - run.getKey();
-        count -= length;
-        return length;
+    /** Removes an id that is in the set. */
+    void remove(long id) {
+        Row run = Objects.requireNonNull(runs.floor(id));
+        long from = run.get(FIRST);
+        long to = end(run);
+        if (from == id) {
+            runs.remove(id);
+        } else {
+            runs.put(from, id - from);
+        }
+        if (id + 1 < to) {
+            runs.put(id + 1, to - id - 1);
+        }
+        count--;
     }
 
-    /** Returns the runs in order, each as its first id and its exclusive end. */
-    Set<Map.Entry<Long, Long>> runs() {
-        return ends.entrySet();
+    void removeFirstRun() {
+        Row run = Objects.requireNonNull(runs.first());
+        count -= run.get(LENGTH);
+        runs.remove(run.get(FIRST));
+    }
+
+    void forEach(Visitor visitor) {
+        runs.forEach(run -> visitor.run(run.get(FIRST), end(run)));
     }
 
     /**
      * Writes a varint run count, then for each run: varint distance from the previous run (or from the id
      * {@code before}); varint length minus 1.
      */
-    void writeRuns(WireWriter out, long before) {
-        out.putVarint(ends.size());
-        long previous = before;
-        for (Map.Entry<Long, Long> run : ends.entrySet()) {
-            out.putVarint(run.getKey() - previous);
-            out.putVarint(run.getValue() - run.getKey() - 1);
-            previous = run.getValue();
-        }
+    void writeRuns(Image image, long before) {
+        image.add(runs, (frozen, out) -> {
+            out.putVarint(frozen.size());
+            long previous = before;
+            for (Row run = frozen.first(); run != null; run = run.next()) {
+                out.putVarint(run.get(FIRST) - previous);
+                out.putVarint(run.get(LENGTH) - 1);
+                previous = end(run);
+            }
+        });
     }
 
     /** Reads the output of {@link #writeRuns} into this empty set. All ids must be below {@code end}. */
     void readRuns(WireReader in, long before, long end) {
-        int runs = in.getCount(0, Integer.MAX_VALUE, 2, "number of runs of ids");
+        int runCount = in.getCount(0, Integer.MAX_VALUE, 2, "number of runs of ids");
         long previous = before;
-        for (int i = 0; i < runs; i++) {
+        for (int i = 0; i < runCount; i++) {
             long from = previous + in.getVarint(1, Math.max(1, end - previous), "distance of a run of ids");
             long length = 1 + in.getVarint(0, Math.max(0, end - from), "length of a run of ids");
             if (from + length > end) {
@@ -106,13 +159,15 @@ final class IdRuns {
     }
 
     /** Writes each id as its distance from the previous one, minus 1. Takes a byte per id; used before level 6. */
-    void write(WireWriter out, long before) {
-        long previous = before;
-        for (Map.Entry<Long, Long> run : ends.entrySet()) {
-            for (long id = run.getKey(); id < run.getValue(); id++) {
-                out.putVarint(id - previous - 1);
-                previous = id;
+    void write(Image image, long before) {
+        image.add(runs, (frozen, out) -> {
+            long previous = before;
+            for (Row run = frozen.first(); run != null; run = run.next()) {
+                for (long id = run.get(FIRST); id < end(run); id++) {
+                    out.putVarint(id - previous - 1);
+                    previous = id;
+                }
             }
-        }
+        });
     }
 }

@@ -1,11 +1,15 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,17 +17,43 @@ import org.jspecify.annotations.Nullable;
  * are never evicted early: when there are too many, new ones are rejected.
  */
 final class IdempotencyKeys {
-    /** The maximum number of keys, which take 64 MiB. */
+    /** The number of keys that any queue may fill. They take about 50 MB. */
     static final int MAX_KEYS = 1_200_000;
 
-    /**
-     * A send with an idempotency key.
-     *
-     * @param fingerprint a hash of its content
-     */
-    record Sent(long id, long fingerprint) {}
+    /** From level 8 on, the keys above {@link #MAX_KEYS} that only queues with few keys may use. */
+    static final int RESERVE = 200_000;
+
+    /** A queue may use the reserve while it has at most this many times as many keys as remain. */
+    private static final int RESERVE_FACTOR = 4;
 
     private record Hashed(long queueUid, String key, UUID hash) {}
+
+    /** The keys of one queue, each with its send time. */
+    private static final class QueueKeys {
+        private final long uid;
+        private final KeyTable table;
+
+        /** Keys with a time up to this one stay expired, even if the window grows. A key may have time 0. */
+        private long expiredUpTo = -1;
+
+        /** Empty until {@link #onSettings} has been called. */
+        private String queue = "";
+
+        private long window;
+
+        /** When the oldest key expires. Changes only while this is not in {@link #byExpiry}. */
+        private long nextExpiry;
+
+        QueueKeys(long uid, KeyTable table) {
+            this.uid = uid;
+            this.table = table;
+        }
+
+        /** Returns the time up to which keys have expired. */
+        long expiredUpTo(long time) {
+            return Math.max(expiredUpTo, time - window);
+        }
+    }
 
     /**
      * The latest hash of a plain key, and of a quoted one. A send needs each several times in a row: to validate, to
@@ -32,21 +62,20 @@ final class IdempotencyKeys {
     private final @Nullable Hashed[] lastHashed = new Hashed[2];
 
     private final Queues queues;
-    final KeyArena arena = new KeyArena();
 
     /**
      * Keys written at interim level 2. Each stores the end of its window and lasts until then, even if its queue is
      * deleted.
      */
-    private KeyTable legacyKeys = new KeyTable(arena);
+    private KeyTable legacyKeys = new KeyTable();
 
-    /** All other keys, by queue uid, each with its send time. No table is empty. */
-    final TreeMap<Long, KeyTable> byQueue = new TreeMap<>();
+    /** All other keys, by queue uid. No table is empty. */
+    private final TreeMap<Long, QueueKeys> byQueue = new TreeMap<>();
+
+    private final TreeSet<QueueKeys> byExpiry = new TreeSet<>(
+            Comparator.comparingLong((QueueKeys keys) -> keys.nextExpiry).thenComparingLong(keys -> keys.uid));
 
     private int size;
-
-    /** No key expires before this time. Not part of the replicated state: it only avoids a scan. */
-    long nextExpiry;
 
     IdempotencyKeys(Queues queues) {
         this.queues = queues;
@@ -71,30 +100,32 @@ final class IdempotencyKeys {
         return size;
     }
 
+    /** Reports the heap bytes of each queue that has keys. */
+    void forEachHeapUsage(ObjLongConsumer<String> usage) {
+        byQueue.values().forEach(keys -> usage.accept(keys.queue, keys.table.heapBytes()));
+    }
+
     /** Returns the send with this key, or null if there is none within the window. */
-    @Nullable
-    Sent find(QueueData queue, String key, long time) {
+    KeyTable.@Nullable Key find(QueueData queue, String key, long time) {
         UUID fingerprint = fingerprint(queue, key);
-        KeyTable table = byQueue.get(queue.uid());
-        Sent sent = table == null
-                ? null
-                : find(table, fingerprint, expiredUpTo(table, queue.setting(Setting.DEDUPLICATION_WINDOW), time));
+        QueueKeys keys = byQueue.get(queue.uid());
+        KeyTable.Key sent = keys == null ? null : find(keys.table, fingerprint, keys.expiredUpTo(time));
         return sent != null ? sent : find(legacyKeys, fingerprint, time);
     }
 
     /**
      * @param expiredUpTo keys with a time up to this one are ignored
      */
-    private @Nullable Sent find(KeyTable table, UUID fingerprint, long expiredUpTo) {
-        int slot = table.find(fingerprint);
-        return slot < 0 || arena.get(slot, KeyArena.TIME) <= expiredUpTo
-                ? null
-                : new Sent(arena.get(slot, KeyArena.ID), arena.get(slot, KeyArena.CONTENT));
+    private static KeyTable.@Nullable Key find(KeyTable table, UUID fingerprint, long expiredUpTo) {
+        KeyTable.Key key = table.find(fingerprint);
+        return key == null || key.time() <= expiredUpTo ? null : key;
     }
 
-    /** Returns the time up to which keys have expired. */
-    private static long expiredUpTo(KeyTable table, long window, long time) {
-        return Math.max(table.expiredUpTo, time - window);
+    /** Returns when the next key expires, or {@link Long#MAX_VALUE}. */
+    long nextExpiry() {
+        return Math.min(
+                legacyKeys.size() == 0 ? Long.MAX_VALUE : legacyKeys.firstTime(),
+                byExpiry.isEmpty() ? Long.MAX_VALUE : byExpiry.first().nextExpiry);
     }
 
     /** Evicts expired keys even when no new ones arrive; otherwise every snapshot would contain them. */
@@ -102,48 +133,66 @@ final class IdempotencyKeys {
         evict(queues.rules().limits().maxKeyEvictions(), time);
     }
 
-    /** Whether there is capacity for {@code more} keys, after evicting expired ones as needed. */
+    /** Whether any queue may add {@code more} keys, after evicting expired ones as needed. */
     boolean hasCapacityFor(int more, long time) {
         evict(size + more - MAX_KEYS, time);
         return size + more <= MAX_KEYS;
     }
 
-    /** Evicts up to {@code limit} expired keys. */
+    /**
+     * Whether a queue has so few keys that it may add some beyond {@link #hasCapacityFor}.
+     *
+     * @param queue null if it does not exist yet
+     * @param own the new keys of this queue
+     * @param all the new keys of the whole command
+     */
+    boolean hasReserveFor(@Nullable QueueData queue, int own, int all) {
+        QueueKeys keys = queue == null ? null : byQueue.get(queue.uid());
+        long remaining = (long) MAX_KEYS + RESERVE - size - all;
+        return queues.rules().isolatesQueues()
+                && (keys == null ? 0 : keys.table.size()) + own <= RESERVE_FACTOR * remaining;
+    }
+
+    /** Evicts up to {@code limit} expired keys, from the queues in the order of their names. */
     private void evict(int limit, long time) {
-        if (limit <= 0 || time < nextExpiry) {
+        if (limit <= 0 || time < nextExpiry()) {
             return;
         }
-        nextExpiry = Long.MAX_VALUE;
-        int remaining = limit - evict(legacyKeys, 0, limit, time);
-        for (QueueData queue : queues.all()) {
-            KeyTable table = byQueue.get(queue.uid());
-            if (table != null) {
-                remaining -= evict(table, queue.setting(Setting.DEDUPLICATION_WINDOW), remaining, time);
-                if (table.size() == 0) {
-                    byQueue.remove(queue.uid());
-                }
+        int remaining = limit - evict(legacyKeys, time, limit);
+        List<QueueKeys> due = new ArrayList<>();
+        for (QueueKeys keys : byExpiry) {
+            if (keys.nextExpiry > time) {
+                break;
             }
+            due.add(keys);
         }
-        if (size == 0) {
-            arena.clear();
+        due.sort(Comparator.comparing(keys -> keys.queue));
+        for (int i = 0; i < due.size() && remaining > 0; i++) {
+            QueueKeys keys = due.get(i);
+            remaining -= evict(keys.table, keys.expiredUpTo(time), remaining);
+            reindex(keys);
         }
     }
 
-    private int evict(KeyTable table, long window, int limit, long time) {
+    private int evict(KeyTable table, long expiredUpTo, int limit) {
         int evicted = 0;
-        long expiredUpTo = expiredUpTo(table, window, time);
-        while (table.size() > 0) {
-            int first = table.first();
-            long sent = arena.get(first, KeyArena.TIME);
-            if (evicted == limit || sent > expiredUpTo) {
-                nextExpiry = Math.min(nextExpiry, sent > expiredUpTo ? sent + window : time);
-                break;
-            }
-            table.remove(first);
-            size--;
+        while (evicted < limit && table.size() > 0 && table.firstTime() <= expiredUpTo) {
+            table.removeFirst();
             evicted++;
         }
+        size -= evicted;
         return evicted;
+    }
+
+    private void reindex(QueueKeys keys) {
+        byExpiry.remove(keys);
+        if (keys.table.size() == 0) {
+            byQueue.remove(keys.uid);
+        } else {
+            long oldest = keys.table.firstTime();
+            keys.nextExpiry = oldest <= keys.expiredUpTo ? 0 : oldest + keys.window;
+            byExpiry.add(keys);
+        }
     }
 
     /**
@@ -152,46 +201,52 @@ final class IdempotencyKeys {
      * @param content see {@link MessageBody#fingerprint}
      */
     void add(QueueData queue, String key, long content, long id, long time) {
-        long until = time + queue.setting(Setting.DEDUPLICATION_WINDOW);
-        KeyTable table = byQueue.computeIfAbsent(queue.uid(), uid -> new KeyTable(arena));
-        UUID fingerprint = fingerprint(queue, key);
-        int before = table.find(fingerprint);
-        if (before >= 0) {
-            table.remove(before);
-            size--;
+        QueueKeys keys = byQueue.computeIfAbsent(queue.uid(), uid -> new QueueKeys(uid, new KeyTable()));
+        int before = keys.table.size();
+        keys.table.put(fingerprint(queue, key), id, content, time);
+        size += keys.table.size() - before;
+        if (before == 0) {
+            onSettings(queue);
         }
-        table.add(fingerprint, id, content, time);
-        size++;
-        nextExpiry = Math.min(nextExpiry, until);
     }
 
     /** Called when a queue's deduplication window may have changed. */
     void windowChanged(QueueData queue, long before, long time) {
-        KeyTable table = byQueue.get(queue.uid());
-        if (table != null && queues.rules().keysStayExpired()) {
-            table.expiredUpTo =
-                    expiredUpTo(table, Math.max(1, before), time); // keys sent at this instant use the new window
+        QueueKeys keys = byQueue.get(queue.uid());
+        if (keys != null && queues.rules().keysStayExpired()) {
+            // Keys sent at this instant use the new window.
+            keys.expiredUpTo = Math.max(keys.expiredUpTo, time - Math.max(1, before));
         }
-        nextExpiry = 0;
+        onSettings(queue);
+    }
+
+    /** Adopts the window of a queue. Must be called for each queue after {@link #read}. */
+    void onSettings(QueueData queue) {
+        QueueKeys keys = byQueue.get(queue.uid());
+        if (keys != null) {
+            keys.queue = queue.name();
+            keys.window = queue.setting(Setting.DEDUPLICATION_WINDOW);
+            reindex(keys);
+        }
     }
 
     /** Removes the keys of a deleted queue. */
     void drop(QueueData queue) {
-        KeyTable table = byQueue.remove(queue.uid());
-        if (table != null) {
-            size -= table.size();
-            table.drop();
+        QueueKeys keys = byQueue.remove(queue.uid());
+        if (keys != null) {
+            byExpiry.remove(keys);
+            size -= keys.table.size();
         }
     }
 
-    void write(WireWriter out, int level) {
-        legacyKeys.write(out);
-        out.putVarint(byQueue.size());
-        for (Map.Entry<Long, KeyTable> entry : byQueue.entrySet()) {
-            out.putVarint(entry.getKey());
-            entry.getValue().write(out);
+    void write(Image image, int level) {
+        legacyKeys.write(image);
+        image.out().putVarint(byQueue.size());
+        for (QueueKeys keys : byQueue.values()) {
+            image.out().putVarint(keys.uid);
+            keys.table.write(image);
             if (level >= CommandCodec.LEVEL_6) {
-                out.putVarint(entry.getValue().expiredUpTo + 1);
+                image.out().putVarint(keys.expiredUpTo + 1);
             }
         }
     }
@@ -200,20 +255,21 @@ final class IdempotencyKeys {
      * @param version the snapshot version
      */
     static IdempotencyKeys read(WireReader in, Queues queues, int version) {
-        IdempotencyKeys keys = new IdempotencyKeys(queues);
-        keys.legacyKeys = KeyTable.read(in, keys.arena, 0, MAX_KEYS);
-        keys.size = keys.legacyKeys.size();
+        int max = MAX_KEYS + (queues.rules().isolatesQueues() ? RESERVE : 0);
+        IdempotencyKeys all = new IdempotencyKeys(queues);
+        all.legacyKeys = KeyTable.read(in, 0, MAX_KEYS);
+        all.size = all.legacyKeys.size();
         int count = version > 2 ? in.getCount(0, Integer.MAX_VALUE, 28, "number of queues with keys") : 0;
         long previous = 0;
         for (int i = 0; i < count; i++) {
             long uid = in.getVarint(previous + 1, Long.MAX_VALUE, "queue uid");
-            KeyTable table = KeyTable.read(in, keys.arena, 1, MAX_KEYS - keys.size);
-            table.expiredUpTo =
+            QueueKeys keys = new QueueKeys(uid, KeyTable.read(in, 1, max - all.size));
+            keys.expiredUpTo =
                     version >= CommandCodec.LEVEL_6 ? in.getNumber("time up to which keys have expired") - 1 : -1;
-            keys.byQueue.put(uid, table);
-            keys.size += table.size();
+            all.byQueue.put(uid, keys);
+            all.size += keys.table.size();
             previous = uid;
         }
-        return keys;
+        return all;
     }
 }

@@ -1,100 +1,103 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
+import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
-/** A table of idempotency keys, indexed by key hash and by time. */
+/** A table of idempotency keys, indexed by key hash and by time. A key takes about 40 bytes. */
 final class KeyTable {
-    private final KeyArena arena;
-    final SortedSlots byHash;
-
-    /** Sorted by time, then by hash. */
-    final SortedSlots byTime;
-
-    private int size;
+    // The columns of a key, starting with the two halves of its hash.
+    private static final int HIGH = 0;
+    private static final int LOW = 1;
+    private static final int ID = 2;
+    private static final int CONTENT = 3;
+    private static final int TIME = 4;
 
     /**
-     * Keys with a time up to this one stay expired, even if the window grows. Starts at -1 because a key may have time
-     * 0.
+     * @param id the id of the message that was sent with the key
+     * @param fingerprint a hash of its content
      */
-    long expiredUpTo = -1;
+    record Key(long id, long fingerprint, long time) {}
 
-    KeyTable(KeyArena arena) {
-        this.arena = arena;
-        byHash = new SortedSlots(arena::compareHashes, slot -> arena.get(slot, KeyArena.HIGH));
-        byTime = new SortedSlots((slot, other) -> {
-            int first = Long.compare(arena.get(slot, KeyArena.TIME), arena.get(other, KeyArena.TIME));
-            return first != 0 ? first : arena.compareHashes(slot, other);
-        });
-    }
+    private final PackedTable byHash = PackedTable.withSubkey();
+
+    /** Rows of a time, the first 32 bits of a hash, and the number of keys with both. The rest is in {@link #byHash}. */
+    private final PackedTable byTime = PackedTable.withSubkey();
 
     int size() {
-        return size;
+        return byHash.size();
     }
 
-    /** Returns the slot with this hash, or -1. */
-    int find(UUID hash) {
-        if (size == 0) {
-            return -1;
+    long heapBytes() {
+        return byHash.heapBytes() + byTime.heapBytes();
+    }
+
+    @Nullable
+    Key find(UUID hash) {
+        Row row = byHash.find(hash.getMostSignificantBits(), hash.getLeastSignificantBits());
+        return row == null ? null : new Key(row.get(ID), row.get(CONTENT), row.get(TIME));
+    }
+
+    /** Adds a key, or replaces the one with this hash. */
+    void put(UUID hash, long id, long content, long time) {
+        long high = hash.getMostSignificantBits();
+        Key before = find(hash);
+        if (before != null) {
+            count(before.time(), high, -1);
         }
-        write(KeyArena.SEARCH_SLOT, hash);
-        return byHash.find(KeyArena.SEARCH_SLOT);
+        byHash.put(high, hash.getLeastSignificantBits(), id, content, time);
+        count(time, high, 1);
     }
 
-    private void write(int slot, UUID hash) {
-        arena.set(slot, KeyArena.HIGH, hash.getMostSignificantBits());
-        arena.set(slot, KeyArena.LOW, hash.getLeastSignificantBits());
-    }
-
-    /** Adds a hash that is not in the table. */
-    void add(UUID hash, long id, long content, long time) {
-        int slot = arena.allocate();
-        write(slot, hash);
-        arena.set(slot, KeyArena.ID, id);
-        arena.set(slot, KeyArena.CONTENT, content);
-        arena.set(slot, KeyArena.TIME, time);
-        byHash.add(slot);
-        byTime.add(slot);
-        size++;
-    }
-
-    /** Returns the slot with the earliest time. The table must not be empty. */
-    int first() {
-        return byTime.first();
-    }
-
-    void remove(int slot) {
-        byHash.remove(slot);
-        byTime.remove(slot);
-        arena.free(slot);
-        size--;
-    }
-
-    /** Frees all slots. The table must not be used afterwards. */
-    void drop() {
-        arena.free(byHash);
-    }
-
-    void write(WireWriter out) {
-        out.putVarint(size);
-        for (SortedSlots.Block block : byHash.blocks) {
-            long[] fields = arena.gather(block.slots, block.size);
-            for (int at = 0; at < fields.length; at += KeyArena.FIELDS) {
-                out.putLong(fields[at + KeyArena.HIGH]);
-                out.putLong(fields[at + KeyArena.LOW]);
-                out.putVarint(fields[at + KeyArena.ID]);
-                out.putLong(fields[at + KeyArena.CONTENT]);
-                out.putVarint(fields[at + KeyArena.TIME]);
-            }
+    private void count(long time, long high, int change) {
+        long prefix = high >> Integer.SIZE;
+        Row row = byTime.find(time, prefix);
+        long count = (row == null ? 0 : row.get(2)) + change;
+        if (count == 0) {
+            byTime.remove(time, prefix);
+        } else {
+            byTime.put(time, prefix, count);
         }
+    }
+
+    /** Returns the earliest time. The table must not be empty. */
+    long firstTime() {
+        return Objects.requireNonNull(byTime.first()).get(0);
+    }
+
+    /** Removes the key with the earliest time, and among those the lowest hash. The table must not be empty. */
+    void removeFirst() {
+        Row first = Objects.requireNonNull(byTime.first());
+        long time = first.get(0);
+        Row row = Objects.requireNonNull(byHash.ceiling(first.get(1) << Integer.SIZE));
+        while (row.get(TIME) != time) {
+            row = Objects.requireNonNull(row.next());
+        }
+        long high = row.get(HIGH);
+        byHash.remove(high, row.get(LOW));
+        count(time, high, -1);
+    }
+
+    void write(Image image) {
+        image.add(byHash, (frozen, out) -> {
+            out.putVarint(frozen.size());
+            frozen.forEach(row -> out.putLong(row.get(HIGH))
+                    .putLong(row.get(LOW))
+                    .putVarint(row.get(ID))
+                    .putLong(row.get(CONTENT))
+                    .putVarint(row.get(TIME)));
+        });
     }
 
     /**
      * @param minCount the minimum number of keys allowed
      */
-    static KeyTable read(WireReader in, KeyArena arena, int minCount, int maxCount) {
-        KeyTable table = new KeyTable(arena);
+    static KeyTable read(WireReader in, int minCount, int maxCount) {
+        KeyTable table = new KeyTable();
         int count = in.getCount(minCount, maxCount, 26, "number of keys");
         UUID previous = null;
         for (int i = 0; i < count; i++) {
@@ -104,7 +107,7 @@ final class KeyTable {
             }
             long id = in.getVarint(1, Long.MAX_VALUE, "id");
             long content = in.getLong();
-            table.add(hash, id, content, in.getVarint(0, Long.MAX_VALUE, "time of a key"));
+            table.put(hash, id, content, in.getVarint(0, Long.MAX_VALUE, "time of a key"));
             previous = hash;
         }
         return table;

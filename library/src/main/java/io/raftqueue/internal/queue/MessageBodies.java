@@ -1,11 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
-import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 
 /** The log locations of one queue's bodies, both primary (written by the send) and secondary (written later). */
@@ -19,7 +15,7 @@ final class MessageBodies {
     final SecondaryBodies secondary;
 
     /** The messages of the range whose bodies are now secondary. */
-    final MovedBodies moved = new MovedBodies();
+    private MovedBodies moved = new MovedBodies();
 
     MessageBodies(long queueUid, MessageIdRange range) {
         this(new BodyQueue(queueUid, range.firstId()), new SecondaryBodies(), range.skipped);
@@ -39,9 +35,24 @@ final class MessageBodies {
         return id - skipped.countBelow(id);
     }
 
-    /** Releases bodies of the range. They must be contiguous: see {@link MovedBodies#contiguousCount}. */
-    void releaseRange(long id, long count, long bytes, ChangeRuns runs) {
-        long body = moved.body(id);
+    MovedBodies moved() {
+        return moved;
+    }
+
+    /** Returns the moved bodies of a range whose messages were all removed, and starts again without any. */
+    MovedBodies removeMoved() {
+        MovedBodies removed = moved;
+        moved = new MovedBodies();
+        return removed;
+    }
+
+    /**
+     * Releases bodies of the range. They must be contiguous: see {@link MovedBodies#contiguousCount}.
+     *
+     * @param locations {@link #moved}, or the result of {@link #removeMoved}
+     */
+    void releaseRange(MovedBodies locations, long id, long count, long bytes, ChangeRuns runs) {
+        long body = locations.body(id);
         (body == 0 ? primary : secondary.bodies()).release(body == 0 ? number(id) : body, count, bytes, runs);
     }
 
@@ -97,8 +108,8 @@ final class MessageBodies {
         rewrite(message, message.bodyQueue, message.body, slot, uids, runs);
         message.bytes = edited.size();
         message.sentAtMillis = edited.sentAtMillis();
-        if (message.priority == 0 && message.name() == null) {
-            message.group = Group.hash(edited.group());
+        if (message.priority == 0 && message.name == null) {
+            message.group = Groups.hash(edited.group());
         }
     }
 
@@ -114,9 +125,8 @@ final class MessageBodies {
         }
     }
 
-    /** Returns the number of runs of released bodies that follow a live one. */
-    int gapCount() {
-        return primary.gapCount() + secondary.bodies().gapCount();
+    long heapBytes() {
+        return primary.heapBytes() + secondary.bodies().heapBytes() + moved.heapBytes();
     }
 
     /** Returns the bytes of released bodies that the log cannot delete because earlier bodies are still live. */
@@ -124,50 +134,11 @@ final class MessageBodies {
         return primary.deadBytes() + secondary.bodies().deadBytes();
     }
 
-    /**
-     * Returns the oldest live bodies of the body queue with the most dead bytes. Bodies of untracked messages are
-     * included only if there are more dead bytes than live ones, so that a long backlog is not rewritten to reclaim a
-     * few bodies.
-     */
-    QueueState.PinningBodies findPinningBodies(QueueData queue, int limit) {
-        boolean usePrimary = primary.deadBytes() >= secondary.bodies().deadBytes();
-        BodyQueue pinned = usePrimary ? primary : secondary.bodies();
-        boolean includeRange = pinned.deadBytes() >= BodyQueue.estimatedLogBytes(queue.liveCount(), queue.bytes());
-        var oldest = new PriorityQueue<>(
-                Comparator.comparingLong(StoredMessage::body).reversed());
-        if (includeRange) {
-            queue.firstInRange(limit, pinned.uid())
-                    .forEach(message -> keepOldest(oldest, limit, message.id(), message.bodyQueue(), message.body()));
-        }
-        for (TrackedMessage message : queue.tracked.inOrder()) {
-            if ((message.bodyQueue == queue.uid()) == usePrimary) {
-                keepOldest(oldest, limit, message.id, message.bodyQueue, message.body);
-            }
-            if (!usePrimary && message.errorBody > 0) {
-                keepOldest(oldest, limit, message.id, secondary.uid(), message.errorBody);
-            }
-        }
-        List<StoredMessage> found = new ArrayList<>(oldest);
-        found.sort(Comparator.comparingLong(StoredMessage::body));
-        return new QueueState.PinningBodies(queue.name(), queue.uid(), found);
-    }
-
-    /** Adds a candidate to a bounded heap, because there may be a million candidates. */
-    private static void keepOldest(PriorityQueue<StoredMessage> oldest, int limit, long id, long bodyQueue, long body) {
-        if (oldest.size() == limit) {
-            if (body > oldest.element().body()) {
-                return;
-            }
-            oldest.remove();
-        }
-        oldest.add(new StoredMessage(id, bodyQueue, body));
-    }
-
-    void write(WireWriter out, long firstId, long nextId, int level) {
-        primary.write(out, number(nextId));
-        secondary.write(out);
+    void write(Image image, long firstId, long nextId, int level) {
+        primary.write(image, number(nextId));
+        secondary.write(image);
         if (level >= CommandCodec.LEVEL_6 && secondary.uid() > 0) {
-            moved.write(out, firstId);
+            moved.write(image, firstId);
         }
     }
 

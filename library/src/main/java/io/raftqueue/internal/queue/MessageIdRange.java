@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 
@@ -12,9 +13,12 @@ final class MessageIdRange {
     /** Added to the hole count in a snapshot if any message has a TTL. */
     private static final long HAS_EXPIRY_FLAG = 1L << 32;
 
+    /** The messages that a range had: the ids below {@code endId} except for the holes, and their payload bytes. */
+    record Removed(long firstId, long endId, IdRuns holes, long bytes) {}
+
     private long firstId;
     private final Backlog backlog;
-    private final IdRuns holes = new IdRuns();
+    private IdRuns holes = new IdRuns();
 
     /**
      * Ids that were never assigned to a message: see {@link #skip}. Those within the range are holes too, but have no
@@ -22,7 +26,7 @@ final class MessageIdRange {
      */
     final IdRuns skipped = new IdRuns();
 
-    private final ExpiryIndex expiries = new ExpiryIndex();
+    private ExpiryIndex expiries = new ExpiryIndex();
 
     MessageIdRange(long firstId, Backlog backlog) {
         this.firstId = firstId;
@@ -121,9 +125,8 @@ final class MessageIdRange {
         return backlog.maxBytesOfFirst(count);
     }
 
-    /** Returns the number of runs of holes. */
-    int gapCount() {
-        return holes.runCount();
+    long heapBytes() {
+        return holes.heapBytes() + backlog.heapBytes() + expiries.heapBytes();
     }
 
     /** Returns the number of messages with consecutive ids at the head. */
@@ -192,6 +195,16 @@ final class MessageIdRange {
         return before - backlog.bytes();
     }
 
+    /** Removes all messages, in constant time. */
+    Removed removeAll() {
+        Removed removed = new Removed(firstId, nextId(), holes, backlog.bytes());
+        firstId = removed.endId();
+        backlog.removeHoles(backlog.messages());
+        holes = new IdRuns();
+        expiries = new ExpiryIndex();
+        return removed;
+    }
+
     /** Releases the resources of a deleted queue. */
     void drop() {
         backlog.drop();
@@ -210,21 +223,18 @@ final class MessageIdRange {
      * distance from the previous one, minus 1; and {@link ExpiryIndex#write} if any message has a TTL. From level 6 on,
      * the holes are written by {@link IdRuns#writeRuns}, followed by the TTL flag.
      */
-    void write(WireWriter out, int level) {
+    void write(Image image, int level) {
+        WireWriter out = image.out();
         if (level >= CommandCodec.LEVEL_6) {
-            holes.writeRuns(out, firstId);
+            holes.writeRuns(image, firstId);
             out.putFlag(!expiries.isEmpty());
         } else {
-            writeLevel5Holes(out);
+            out.putVarint(holes.count() + (expiries.isEmpty() ? 0 : HAS_EXPIRY_FLAG));
+            holes.write(image, firstId);
         }
         if (!expiries.isEmpty()) {
             expiries.write(out, firstId);
         }
-    }
-
-    private void writeLevel5Holes(WireWriter out) {
-        out.putVarint(holes.count() + (expiries.isEmpty() ? 0 : HAS_EXPIRY_FLAG));
-        holes.write(out, firstId);
     }
 
     /** Reads {@link #skipped}. Must be called before {@link #read}. */
@@ -245,10 +255,11 @@ final class MessageIdRange {
         } else {
             hasExpiry = readLevel5Holes(in);
         }
-        if (skipped.runs().stream()
-                .anyMatch(run -> run.getKey() > firstId && holes.nextAbsent(run.getKey()) < run.getValue())) {
-            throw in.malformed("messages with skipped ids");
-        }
+        skipped.forEach((from, to) -> {
+            if (from > firstId && holes.nextAbsent(from) < to) {
+                throw in.malformed("messages with skipped ids");
+            }
+        });
         backlog.markHoles(holes, this::position);
         if (hasExpiry) {
             expiries.read(in, firstId, nextId());

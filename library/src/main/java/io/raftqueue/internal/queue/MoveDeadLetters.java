@@ -57,24 +57,28 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         }
     }
 
+    /** Whether the queue has dead letters for a dead-letter queue, which may be missing or full. */
+    static boolean isSource(QueueData queue) {
+        return queue.settings().deadLetterQueue() != null
+                && queue.tracked.count(StoredState.FAILED) + queue.tracked.count(StoredState.REJECTED) > 0;
+    }
+
     /** Returns up to {@code limit} dead letters of the queue that a command would move now, or null if there is none. */
     static @Nullable Candidates candidates(QueueData source, Queues queues, long appliedIndex, int limit) {
-        int movable = source.tracked.count(StoredState.FAILED) + source.tracked.count(StoredState.REJECTED);
-        QueueData target = movable == 0 ? null : targetOf(source, queues);
+        QueueData target = targetOf(source, queues);
         if (target == null || !target.hasCapacityFor(1, 0)) {
             return null;
         }
         List<StoredMessage> messages = new ArrayList<>();
         long bytes = 0;
-        for (TrackedMessage message : source.tracked.from(0, StoredState.DEAD)) {
-            if (isMovable(message)) {
-                bytes += message.bytes;
-                if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
-                    break;
-                }
-                messages.add(source.describe(message));
+        long tags = MessageTable.tag(StoredState.FAILED) | MessageTable.tag(StoredState.REJECTED);
+        for (TrackedMessage message : source.tracked.from(tags, 0)) {
+            bytes += message.bytes;
+            if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
+                break;
             }
-            if (messages.size() == Math.min(limit, movable)) {
+            messages.add(source.describe(message));
+            if (messages.size() == limit) {
                 break;
             }
         }

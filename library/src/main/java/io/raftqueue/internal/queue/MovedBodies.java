@@ -1,31 +1,36 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
+import io.raftqueue.internal.packed.Summary;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Maps the rewritten bodies of a queue's range to their numbers in {@link SecondaryBodies}. The messages stay in the
  * range, and a run that was rewritten together takes as much memory as one message. Empty before level 6.
  */
 final class MovedBodies {
-    /**
-     * @param body the number of the first body
-     */
-    private record Run(long count, long body) {}
+    // The columns of a run.
+    private static final int FIRST_ID = 0;
+    private static final int COUNT = 1;
+    private static final int FIRST_BODY = 2;
 
-    /** Keyed by the first id of each run. A run may still cover ids that were removed from the range. */
-    private final TreeMap<Long, Run> runs = new TreeMap<>();
+    private static final Summary OLDEST_BODY = Summary.minimum(0, run -> run.get(FIRST_BODY));
+
+    /** A run may still cover ids that were removed from the range. */
+    private final PackedTable runs = PackedTable.withKey();
 
     /** Returns the number of the message's body, or 0 if it was not moved. */
     long body(long id) {
-        Map.Entry<Long, Run> run = runs.floorEntry(id);
-        return run == null || id >= end(run) ? 0 : run.getValue().body() + id - run.getKey();
+        Row run = runs.floor(id);
+        return run == null || id >= end(run) ? 0 : run.get(FIRST_BODY) + id - run.get(FIRST_ID);
     }
 
-    private static long end(Map.Entry<Long, Run> run) {
-        return run.getKey() + run.getValue().count();
+    private static long end(Row run) {
+        return run.get(FIRST_ID) + run.get(COUNT);
     }
 
     /**
@@ -33,28 +38,42 @@ final class MovedBodies {
      * moved.
      */
     long contiguousCount(long id) {
-        Map.Entry<Long, Run> run = runs.floorEntry(id);
+        Row run = runs.floor(id);
         if (run != null && id < end(run)) {
             return end(run) - id;
         }
-        Long next = runs.higherKey(id);
-        return next == null ? Long.MAX_VALUE : next - id;
+        Row next = runs.ceiling(id + 1);
+        return next == null ? Long.MAX_VALUE : next.get(FIRST_ID) - id;
+    }
+
+    /** Returns the ids of the range whose moved bodies have numbers below {@code endBody}. */
+    List<Long> idsWithBodyBelow(long endBody, MessageIdRange range) {
+        List<Long> ids = new ArrayList<>();
+        for (Row run = runs.firstMatch(OLDEST_BODY, endBody - 1, 0);
+                run != null;
+                run = runs.firstMatch(OLDEST_BODY, endBody - 1, end(run))) {
+            long to = run.get(FIRST_ID) + Math.min(run.get(COUNT), endBody - run.get(FIRST_BODY));
+            for (long id = range.next(run.get(FIRST_ID)); id < to; id = range.next(id + 1)) {
+                ids.add(id);
+            }
+        }
+        return ids;
     }
 
     /** Records that the message's body was rewritten under a new number. */
     void recordMove(long id, long body) {
-        Map.Entry<Long, Run> run = runs.floorEntry(id);
+        Row run = runs.floor(id);
         if (run != null && id < end(run)) { // moved before: split the run
-            Run whole = run.getValue();
-            runs.remove(run.getKey());
-            put(run.getKey(), id - run.getKey(), whole.body());
-            put(id + 1, end(run) - id - 1, whole.body() + id + 1 - run.getKey());
-            run = runs.floorEntry(id);
+            long from = run.get(FIRST_ID);
+            long to = end(run);
+            long firstBody = run.get(FIRST_BODY);
+            runs.remove(from);
+            put(from, id - from, firstBody);
+            put(id + 1, to - id - 1, firstBody + id + 1 - from);
+            run = runs.floor(id);
         }
-        if (run != null
-                && end(run) == id
-                && run.getValue().body() + run.getValue().count() == body) {
-            put(run.getKey(), run.getValue().count() + 1, run.getValue().body());
+        if (run != null && end(run) == id && run.get(FIRST_BODY) + run.get(COUNT) == body) {
+            put(run.get(FIRST_ID), run.get(COUNT) + 1, run.get(FIRST_BODY));
         } else {
             put(id, 1, body);
         }
@@ -62,32 +81,40 @@ final class MovedBodies {
 
     private void put(long id, long count, long body) {
         if (count > 0) {
-            runs.put(id, new Run(count, body));
+            runs.put(id, count, body);
         }
     }
 
     /** Discards the entries before this id, whose messages have all been removed. */
     void removeBefore(long firstId) {
-        while (!runs.isEmpty() && runs.firstKey() < firstId) {
-            Map.Entry<Long, Run> run = runs.pollFirstEntry();
-            long removed = firstId - run.getKey();
-            put(firstId, run.getValue().count() - removed, run.getValue().body() + removed);
+        for (Row run = runs.first(); run != null && run.get(FIRST_ID) < firstId; run = runs.first()) {
+            long removed = firstId - run.get(FIRST_ID);
+            long count = run.get(COUNT) - removed;
+            long body = run.get(FIRST_BODY) + removed;
+            runs.remove(run.get(FIRST_ID));
+            put(firstId, count, body);
         }
+    }
+
+    long heapBytes() {
+        return runs.heapBytes();
     }
 
     /**
      * Writes a varint run count, then for each: varint distance from the end of the previous run, length minus 1,
      * number of the first body.
      */
-    void write(WireWriter out, long firstId) {
-        out.putVarint(runs.size());
-        long previous = firstId;
-        for (Map.Entry<Long, Run> run : runs.entrySet()) {
-            out.putVarint(run.getKey() - previous);
-            out.putVarint(run.getValue().count() - 1);
-            out.putVarint(run.getValue().body());
-            previous = end(run);
-        }
+    void write(Image image, long firstId) {
+        image.add(runs, (frozen, out) -> {
+            out.putVarint(frozen.size());
+            long previous = firstId;
+            for (Row run = frozen.first(); run != null; run = run.next()) {
+                out.putVarint(run.get(FIRST_ID) - previous);
+                out.putVarint(run.get(COUNT) - 1);
+                out.putVarint(run.get(FIRST_BODY));
+                previous = end(run);
+            }
+        });
     }
 
     /**
@@ -103,7 +130,7 @@ final class MovedBodies {
             if (id + length > nextId || body + length > secondary.next()) {
                 throw in.malformed("moved bodies beyond the last one");
             }
-            runs.put(id, new Run(length, body));
+            runs.put(id, length, body);
             previous = id + length;
         }
     }

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -12,21 +12,20 @@ import org.jspecify.annotations.Nullable;
  * name were leased when a later send took it over, and leave the index when their lease ends.
  */
 final class NameIndex {
-    private record Key(UUID name, long id) implements Comparable<Key> {
-        @Override
-        public int compareTo(Key other) {
-            int order = name.compareTo(other.name);
-            return order != 0 ? order : Long.compare(id, other.id);
-        }
-    }
+    /**
+     * Rows of the first half of a name's hash and an id; the message has the whole hash. The id of a message that has lost
+     * its name is negated, so the newest of those comes first and the holder last.
+     */
+    private final PackedTable ids = PackedTable.withSubkey();
 
-    /** Never iterated. Hashes are random, so a tree would miss the processor's cache at every level. */
-    private final Map<UUID, TrackedMessage> holders = new LinkedHashMap<>();
-
-    private final TreeMap<Key, TrackedMessage> superseded = new TreeMap<>();
+    private final MessageTable messages;
 
     private String lastName = "";
     private UUID lastHash = new UUID(0, 0);
+
+    NameIndex(MessageTable messages) {
+        this.messages = messages;
+    }
 
     /**
      * Hashes a name to 128 bits, so that a long one costs no more memory than a short one. Remembers the latest, because
@@ -40,56 +39,74 @@ final class NameIndex {
         return lastHash;
     }
 
-    int size() {
-        return holders.size() + superseded.size();
-    }
-
     @Nullable
     TrackedMessage holder(UUID name) {
-        return holders.get(name);
+        long key = name.getMostSignificantBits();
+        for (Row row = ids.floor(key);
+                row != null && row.get(0) == key && row.get(1) > 0;
+                row = ids.floor(key, row.get(1) - 1)) {
+            TrackedMessage message = message(row);
+            if (name.equals(message.name)) {
+                return message;
+            }
+        }
+        return null;
     }
 
     /** Returns the ready or delayed message with this name, or null. */
     @Nullable
     TrackedMessage waiting(UUID name) {
-        TrackedMessage holder = holders.get(name);
+        TrackedMessage holder = holder(name);
         return holder == null || holder.state == StoredState.LEASED ? null : holder;
     }
 
     /** Returns the newest leased message with this name, or null. */
     @Nullable
     TrackedMessage leased(UUID name) {
-        TrackedMessage holder = holders.get(name);
+        TrackedMessage holder = holder(name);
         if (holder != null && holder.state == StoredState.LEASED) {
             return holder;
         }
-        var last = superseded.isEmpty() ? null : superseded.floorEntry(new Key(name, Long.MAX_VALUE));
-        return last != null && last.getKey().name().equals(name) ? last.getValue() : null;
+        long key = name.getMostSignificantBits();
+        for (Row row = ids.ceiling(key); row != null && row.get(0) == key && row.get(1) < 0; row = row.next()) {
+            TrackedMessage message = message(row);
+            if (name.equals(message.name)) {
+                return message;
+            }
+        }
+        return null;
     }
 
-    /** Adds a message that is not a dead letter. If it returns to a name that another message holds, it loses it. */
-    void add(TrackedMessage message, UUID name) {
-        if (!message.hasLostName() && holders.putIfAbsent(name, message) == null) {
-            return;
+    private TrackedMessage message(Row row) {
+        return Objects.requireNonNull(messages.find(Math.abs(row.get(1))));
+    }
+
+    /**
+     * Records a change of a message, before it is stored. Either side is null if the message is absent or a dead letter
+     * then. A message that returns to a name that another one holds loses it.
+     */
+    void update(@Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        if (before != null && before.name != null) {
+            if (after != null && !after.lostName) {
+                return;
+            }
+            ids.remove(before.name.getMostSignificantBits(), position(before));
         }
-        message.loseName();
-        if (message.state == StoredState.LEASED) {
-            superseded.put(new Key(name, message.id), message);
-        } else {
-            message.forgetName();
+        if (after != null && after.name != null) {
+            after.lostName = after.lostName || holder(after.name) != null;
+            if (after.lostName && after.state != StoredState.LEASED) {
+                after.name = null;
+            } else {
+                ids.put(after.name.getMostSignificantBits(), position(after));
+            }
         }
     }
 
-    void remove(TrackedMessage message, UUID name) {
-        if (message.hasLostName()) {
-            superseded.remove(new Key(name, message.id));
-        } else {
-            holders.remove(name);
-        }
+    private static long position(TrackedMessage message) {
+        return message.lostName ? -message.id : message.id;
     }
 
-    void clear() {
-        holders.clear();
-        superseded.clear();
+    long heapBytes() {
+        return ids.heapBytes();
     }
 }

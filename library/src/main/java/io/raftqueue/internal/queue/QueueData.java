@@ -1,15 +1,14 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.EnumSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +27,9 @@ final class QueueData {
     /** Shared by all queues. */
     private final SettledDeliveries settled;
 
+    /** Oldest first. Empty before level 8. */
+    private final List<PurgedMessages> purges = new ArrayList<>(0);
+
     private ReturnableIds returnable = new ReturnableIds();
     final Counters counters;
     private ReplicatedQueueStats.Settings settings = ReplicatedQueueStats.Settings.INITIAL;
@@ -38,6 +40,11 @@ final class QueueData {
 
     /** Null unless the queue has a rate limit. */
     private @Nullable TokenBucket rateLimit;
+
+    /** What {@link Queues} has last indexed: {@link #nextDue} and {@link #heapBytes}. */
+    long indexedDue = Long.MAX_VALUE;
+
+    long indexedBytes;
 
     QueueData(String name, long uid, long firstId, Queues queues) {
         this(
@@ -51,7 +58,7 @@ final class QueueData {
 
     /** Creates a queue in which no message was ever leased or returned. */
     private QueueData(String name, long uid, MessageIdRange range, Counters counters, SettledDeliveries settled) {
-        this(name, uid, range, new TrackedMessages(), new MessageBodies(uid, range), counters, settled);
+        this(name, uid, range, new TrackedMessages(uid), new MessageBodies(uid, range), counters, settled);
     }
 
     private QueueData(
@@ -79,6 +86,10 @@ final class QueueData {
         return uid;
     }
 
+    MessageIdRange range() {
+        return range;
+    }
+
     long nextId() {
         return range.nextId();
     }
@@ -95,10 +106,10 @@ final class QueueData {
 
     /**
      * Returns when the next lease, delay or TTL expires or the rate limit allows deliveries again, or
-     * {@link Long#MAX_VALUE} for never.
+     * {@link Long#MAX_VALUE} for never. An unfinished purge is due at once.
      */
     long nextDue() {
-        long next = Math.min(tracked.nextDue(), range.nextDue());
+        long next = isReleasingPurged() ? 0 : Math.min(tracked.nextDue(), range.nextDue());
         return rateLimit == null ? next : Math.min(next, rateLimit.nextDue());
     }
 
@@ -173,10 +184,10 @@ final class QueueData {
         trackedMessage.until = wait == 0 ? 0 : time + wait;
         trackedMessage.expires = expires;
         trackedMessage.timeToLive = timeToLive;
-        trackedMessage.group = Group.hash(group);
+        trackedMessage.group = Groups.hash(group);
         trackedMessage.priority = (byte) scheduling.priority();
         if (scheduling.isNamed()) {
-            trackedMessage.setName(tracked.names.hash(Objects.requireNonNull(message.name())));
+            trackedMessage.name = tracked.names().hash(Objects.requireNonNull(message.name()));
         }
         range.addHole(message.sentAtMillis(), limited);
         tracked.add(trackedMessage);
@@ -204,12 +215,12 @@ final class QueueData {
         long body = bodies.secondary.add(slot, batch.uids, batch.runs);
         TrackedMessage restored =
                 new TrackedMessage(id, bodies.secondary.uid(), body, message.size(), message.sentAtMillis());
-        restored.group = Group.hash(message.group());
+        restored.group = Groups.hash(message.group());
         if (restored.group == 0 && batch.queues.rules().hasPrioritiesAndNames()) {
             restored.priority = (byte) message.priority();
             String messageName = message.name();
             if (messageName != null) {
-                restored.setName(tracked.names.hash(messageName));
+                restored.name = tracked.names().hash(messageName);
             }
         }
         returnable.onReturned(id);
@@ -255,9 +266,10 @@ final class QueueData {
      * @param maxBytes 0 for no limit. The first message is included whatever its size
      */
     HeadRun headRun(int max, long maxBytes, long time) {
-        List<TrackedMessage> run = trackedHead() == null ? List.of() : tracked.readyRun(max, maxBytes, time);
+        TrackedMessage head = trackedHead();
+        List<TrackedMessage> run = head == null ? List.of() : tracked.readyRun(head, max, maxBytes, time);
         if (run.isEmpty()) {
-            int contiguous = (int) Math.min(max, bodies.moved.contiguousCount(range.firstId()));
+            int contiguous = (int) Math.min(max, bodies.moved().contiguousCount(range.firstId()));
             int count = range.headRunLength(contiguous, maxBytes, time);
             return new HeadRun(run, count, maxBytes == 0 ? 0 : range.maxBytesOfFirst(count));
         }
@@ -271,18 +283,18 @@ final class QueueData {
     /** Permanently removes messages from the range and releases their bodies. */
     private void removeFromRange(long id, long count, ChangeRuns runs) {
         for (long from = id; from < id + count; ) {
-            long runLength = Math.min(id + count - from, bodies.moved.contiguousCount(from));
-            bodies.releaseRange(from, runLength, range.remove(from, runLength), runs);
+            long runLength = Math.min(id + count - from, bodies.moved().contiguousCount(from));
+            bodies.releaseRange(bodies.moved(), from, runLength, range.remove(from, runLength), runs);
             from += runLength;
         }
-        bodies.moved.removeBefore(range.firstId());
+        bodies.moved().removeBefore(range.firstId());
     }
 
     /** Removes the message from the range and returns it as a tracked message. */
     private TrackedMessage trackOne(long id) {
         StoredMessage location = bodies.locate(id);
         TrackedMessage message = range.track(id, location);
-        bodies.moved.removeBefore(range.firstId());
+        bodies.moved().removeBefore(range.firstId());
         return message;
     }
 
@@ -340,22 +352,6 @@ final class QueueData {
         return tracked.find(id);
     }
 
-    /** Returns the first messages of the range whose bodies are in the given body queue. */
-    List<StoredMessage> firstInRange(int limit, long bodyQueue) {
-        List<StoredMessage> found = new ArrayList<>();
-        long id = range.firstId();
-        while (id < nextId() && found.size() < limit) {
-            StoredMessage message = bodies.locate(id);
-            boolean present = message.bodyQueue() == bodyQueue;
-            if (present) {
-                found.add(message);
-            }
-            long runLength = present ? 1 : Math.min(nextId() - id, bodies.moved.contiguousCount(id));
-            id = range.next(id + runLength);
-        }
-        return found;
-    }
-
     /** Rewrites the body of a message in the range. Returns false if the range does not contain it. */
     boolean rewriteInRange(DeliveryCommand.Rewritten rewritten, int slot, BatchContext batch) {
         if (range.has(rewritten.id())) {
@@ -384,7 +380,9 @@ final class QueueData {
 
     /** Whether the message was removed by an ack of this delivery. */
     boolean wasAckedBy(long id, long entry, Rules rules) {
-        return range.hasPassed(id, rules.hasPrioritiesAndNames()) && settled.wasAckedBy(uid, id, entry);
+        return range.hasPassed(id, rules.hasPrioritiesAndNames())
+                && purges.stream().noneMatch(purge -> purge.holdsDeliveryOf(id))
+                && settled.wasAckedBy(uid, id, entry);
     }
 
     /** Deletes a message from the range. Returns false if the range does not contain it. */
@@ -401,20 +399,38 @@ final class QueueData {
      * letters are kept.
      */
     long purge(BatchContext batch) {
-        ChangeRuns runs = batch.runs;
-        long count = range.count();
-        for (TrackedMessage message : tracked.removeWaiting()) {
-            onRemoved(message, false, runs);
-            count++;
+        Rules rules = batch.queues.rules();
+        int limit = rules.purgesInSteps() ? rules.limits().maxExpirations() : Integer.MAX_VALUE;
+        MessageTable waiting = tracked.purge();
+        long count = range.count() + waiting.size();
+        for (int steps = 0; steps < limit && !range.isEmpty(); steps++) {
+            removeFromRange(range.firstId(), range.consecutiveAtHead(), batch.runs);
         }
-        tracked.inOrder().forEach(message -> message.purged = message.state == StoredState.LEASED);
-        while (!range.isEmpty()) {
-            removeFromRange(range.firstId(), range.consecutiveAtHead(), runs);
+        var removed = new PurgedMessages(waiting, range.removeAll(), bodies.removeMoved());
+        if (!removed.isEmpty()) {
+            purges.add(removed);
+            releasePurged(limit, batch.runs);
         }
         counters.purged += count;
-        returnable.onPurged(batch.queues.rules().purgesTakenMessages() ? range.firstId() : 0, tracked.inOrder());
+        returnable.onPurged(rules.purgesTakenMessages() ? range.firstId() : 0, tracked.deadIds());
         batch.queues.recentTakes.drop(uid);
         return count;
+    }
+
+    boolean isReleasingPurged() {
+        return !purges.isEmpty();
+    }
+
+    /** Takes up to {@code limit} steps of {@link PurgedMessages#release}, and returns their number. */
+    int releasePurged(int limit, ChangeRuns runs) {
+        int steps = 0;
+        while (steps < limit && !purges.isEmpty()) {
+            steps += purges.get(0).release(limit - steps, message -> onRemoved(message, false, runs), bodies, runs);
+            if (purges.get(0).isEmpty()) {
+                purges.remove(0);
+            }
+        }
+        return steps;
     }
 
     ReplicatedQueueStats.Settings settings() {
@@ -441,13 +457,13 @@ final class QueueData {
         labelBytes = QueueMetadata.heapBytes(changed.labels());
     }
 
-    long labelBytes() {
-        return labelBytes;
-    }
-
-    /** Returns the number of gaps that messages removed out of order have left among the others. */
-    int gapCount() {
-        return range.gapCount() + bodies.gapCount();
+    /** Returns the heap bytes that grow with this queue's content, except for its idempotency keys. Not replicated. */
+    long heapBytes() {
+        long bytes = tracked.heapBytes() + range.heapBytes() + bodies.heapBytes() + returnable.heapBytes() + labelBytes;
+        for (PurgedMessages purge : purges) {
+            bytes += purge.heapBytes();
+        }
+        return bytes;
     }
 
     /** Releases the resources of a deleted queue. */
@@ -484,7 +500,7 @@ final class QueueData {
                         counters.expired,
                         head != null,
                         counters.failed,
-                        tracked.prioritized.size(),
+                        tracked.prioritized(),
                         rateLimit == null ? 0 : rateLimit.tokens()),
                 settings,
                 metadata);
@@ -500,21 +516,21 @@ final class QueueData {
 
     /** Returns up to {@code limit} messages in the given states, in id order starting at {@code fromId}. */
     List<StoredMessage> messages(Set<StoredState> states, long fromId, int limit) {
-        return messages(states, fromId, limit, message -> states.contains(message.state));
+        return messages(TrackedMessages.tags(states), states.contains(StoredState.READY), fromId, limit);
     }
 
     List<StoredMessage> select(Selection selection) {
         if (selection instanceof Selection.Named named) {
-            UUID hash = tracked.names.hash(named.name());
-            TrackedMessage waiting = tracked.names.waiting(hash);
-            TrackedMessage message = waiting != null ? waiting : tracked.names.leased(hash);
+            UUID hash = tracked.names().hash(named.name());
+            TrackedMessage waiting = tracked.names().waiting(hash);
+            TrackedMessage message = waiting != null ? waiting : tracked.names().leased(hash);
             return message == null ? List.of() : List.of(describe(message));
         }
         var page = (Selection.InDeliveryOrder) selection;
         List<StoredMessage> found = new ArrayList<>();
         long fromId = page.fromId();
         for (int priority = Math.min(page.priority(), MessageBody.MAX_PRIORITY); priority > 0; priority--) {
-            for (TrackedMessage message : tracked.prioritized.from(priority, fromId)) {
+            for (TrackedMessage message : tracked.from(MessageTable.availableTag(priority), fromId)) {
                 if (found.size() == page.limit()) {
                     return found;
                 }
@@ -523,11 +539,7 @@ final class QueueData {
             fromId = 0;
         }
         if (found.size() < page.limit()) {
-            found.addAll(messages(
-                    EnumSet.of(StoredState.READY),
-                    fromId,
-                    page.limit() - found.size(),
-                    message -> message.state == StoredState.READY && message.priority == 0));
+            found.addAll(messages(MessageTable.READY_WITHOUT_PRIORITY, true, fromId, page.limit() - found.size()));
         }
         return found;
     }
@@ -536,12 +548,11 @@ final class QueueData {
         return StoredMessage.of(message, tracked.blockedBy(message), bodies.secondary.uid());
     }
 
-    private List<StoredMessage> messages(
-            Set<StoredState> states, long fromId, int limit, Predicate<TrackedMessage> wanted) {
+    /** @param tags selects the tracked messages: see {@link MessageTable} */
+    private List<StoredMessage> messages(long tags, boolean withRange, long fromId, int limit) {
         List<StoredMessage> found = new ArrayList<>();
-        Iterator<TrackedMessage> trackedMessages = tracked.from(fromId, states).iterator();
-        TrackedMessage next = nextIn(wanted, trackedMessages);
-        long rangeId = states.contains(StoredState.READY) ? range.next(fromId) : nextId();
+        TrackedMessage next = tracked.first(tags, fromId);
+        long rangeId = withRange ? range.next(fromId) : nextId();
         while (found.size() < limit) {
             long end = next == null ? nextId() : Math.min(nextId(), next.id);
             if (rangeId < end) {
@@ -549,23 +560,12 @@ final class QueueData {
                 rangeId = range.next(rangeId + 1);
             } else if (next != null) {
                 found.add(describe(next));
-                next = nextIn(wanted, trackedMessages);
+                next = tracked.first(tags, next.id + 1);
             } else {
                 break;
             }
         }
         return found;
-    }
-
-    private static @Nullable TrackedMessage nextIn(
-            Predicate<TrackedMessage> wanted, Iterator<TrackedMessage> messages) {
-        while (messages.hasNext()) {
-            TrackedMessage next = messages.next();
-            if (wanted.test(next)) {
-                return next;
-            }
-        }
-        return null;
     }
 
     /** Switches to the rules of level 5. */
@@ -577,11 +577,12 @@ final class QueueData {
     /** Switches to the rules of level 6. */
     void upgradeToLevel6(Rules rules) {
         if (rules.usesRuns()) {
-            returnable.upgradeToLevel6(tracked.inOrder());
+            returnable.upgradeToLevel6(tracked.from(TrackedMessages.tags(EnumSet.allOf(StoredState.class)), 0));
         }
     }
 
-    void write(WireWriter out, int level) {
+    void write(Image image, int level) {
+        WireWriter out = image.out();
         out.putString(name);
         out.putVarint(uid);
         out.putVarint(range.firstId());
@@ -589,11 +590,11 @@ final class QueueData {
         settings.write(out, 1);
         range.writeBacklog(out);
         if (level >= CommandCodec.LEVEL_6) {
-            range.skipped.writeRuns(out, 0);
+            range.skipped.writeRuns(image, 0);
         }
         if (level > 1) {
             settings.write(out, CommandCodec.LEVEL_5);
-            writeLevel5(out, level);
+            writeLevel5(image, level);
         }
         for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
             settings.write(out, higher);
@@ -606,14 +607,18 @@ final class QueueData {
                 rateLimit.write(out);
             }
         }
+        if (level >= CommandCodec.LEVEL_8) {
+            out.putVarint(purges.size());
+            purges.forEach(purge -> purge.write(image, uid, level));
+        }
     }
 
-    private void writeLevel5(WireWriter out, int level) {
-        returnable.write(out);
-        counters.writeLevel5(out);
-        bodies.write(out, range.firstId(), nextId(), level);
-        TrackedMessagesCodec.write(tracked, out, uid, level);
-        range.write(out, level);
+    private void writeLevel5(Image image, int level) {
+        returnable.write(image);
+        counters.writeLevel5(image.out());
+        bodies.write(image, range.firstId(), nextId(), level);
+        TrackedMessagesCodec.write(tracked.freeze(image), image, uid, level);
+        range.write(image, level);
     }
 
     /**
@@ -650,6 +655,10 @@ final class QueueData {
             }
             queue.setMetadata(QueueMetadata.read(in));
             queue.rateLimit = settings.get(Setting.RATE_MESSAGES) == 0 ? null : TokenBucket.read(in, settings);
+        }
+        int purges = level < CommandCodec.LEVEL_8 ? 0 : in.getCount(0, Integer.MAX_VALUE, 9, "number of purges");
+        for (int i = 0; i < purges; i++) {
+            queue.purges.add(PurgedMessages.read(in, uid, firstId, queue.bodies, level));
         }
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {

@@ -1,9 +1,9 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.MalformedBytesException;
 import io.raftqueue.internal.wire.WireReader;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  * yields an {@link Outcome.Gap}, and an older epoch is fenced permanently.
  */
 public final class QueueState {
-    /** The default limit on the number of queues. */
+    /** The limit on the number of queues. */
+    public static final int MAX_QUEUES = 10_000;
+
+    /** The limit that a state starts with, until it reaches level 8. */
     public static final int DEFAULT_MAX_QUEUES = 1_000;
 
     /**
@@ -54,6 +57,8 @@ public final class QueueState {
 
     /** The offset of the cluster wall clock from cluster time, in milliseconds. */
     private long wallClockOffset;
+
+    private long copiedBytes;
 
     public QueueState() {
         this(DEFAULT_MAX_QUEUES);
@@ -118,7 +123,7 @@ public final class QueueState {
         }
         if (elapsed > 0) {
             wallClockOffset += elapsed;
-            queues.all().forEach(queue -> queue.tracked.extendLeases(elapsed));
+            queues.extendLeases(elapsed);
         }
     }
 
@@ -270,44 +275,13 @@ public final class QueueState {
         return found == null ? null : found.stats();
     }
 
-    /** Returns the number of tracked messages. Each costs heap, and time in {@link #snapshot} and {@link #hash}. */
-    public long trackedCount() {
-        return queues.all().stream().mapToLong(queue -> queue.tracked.size()).sum();
-    }
-
-    /** Returns the number of message groups. */
-    public long groupCount() {
-        return queues.all().stream().mapToLong(queue -> queue.tracked.groups()).sum();
-    }
-
-    /** Returns the number of named messages. */
-    public long nameCount() {
-        return queues.all().stream()
-                .mapToLong(queue -> queue.tracked.names.size())
-                .sum();
-    }
-
-    /** Returns the number of gaps that messages removed out of order, as by priority, have left among waiting ones. */
-    public long gapCount() {
-        return queues.all().stream().mapToLong(QueueData::gapCount).sum();
-    }
-
-    /** Returns the heap bytes of all labels. */
-    public long labelBytes() {
-        return queues.all().stream().mapToLong(QueueData::labelBytes).sum();
-    }
-
-    /** Returns the number of dead letters. */
-    public long deadLetterCount() {
-        return queues.deadLetterCount();
-    }
-
     /**
-     * Returns the number of records of idempotency keys, recent sends, settled deliveries and recent takes. Each costs as much
-     * snapshot time as a tracked message.
+     * Measures the heap usage.
+     *
+     * @param minBytes the usage from which a queue is listed; {@link Long#MAX_VALUE} is faster, and lists none
      */
-    public int recordCount() {
-        return queues.recordCount();
+    public HeapUsage heapUsage(long minBytes) {
+        return queues.heapUsage(minBytes);
     }
 
     /** Returns the stats of all queues, sorted by name. */
@@ -354,11 +328,11 @@ public final class QueueState {
         return due == null ? null : due.name();
     }
 
-    /** Returns the commands that end all current delays earlier by this time, one for each queue that has any. */
-    public List<ShortenDelays> shortenDelays(long millis) {
+    /** Returns the current delays of each queue that has any. */
+    public List<RunningDelays> runningDelays() {
         return queues.all().stream()
                 .filter(queue -> queue.tracked.count(StoredState.DELAYED) > 0)
-                .map(queue -> ShortenDelays.of(queue, millis, appliedIndex))
+                .map(queue -> new RunningDelays(queue, appliedIndex))
                 .toList();
     }
 
@@ -368,26 +342,11 @@ public final class QueueState {
     }
 
     /**
-     * Returns up to {@code limit} of the oldest bodies that prevent the log from deleting later ones, or null if all
-     * queues together pin fewer than {@code deadBytes}. A queue qualifies only if its dead bytes are at least the size
-     * of its tracked messages; otherwise it would be rewritten repeatedly.
+     * Returns up to {@code limit} of the oldest bodies that prevent the log from deleting later ones, or null if rewriting
+     * them would free fewer than {@code deadBytes} in all queues together: see {@link Cleaning}.
      */
     public @Nullable PinningBodies findPinningBodies(long deadBytes, int limit) {
-        long all = queues.all().stream()
-                .mapToLong(queue -> queue.bodies.deadBytes())
-                .sum();
-        if (all < deadBytes) {
-            return null;
-        }
-        return queues.all().stream()
-                .filter(queue -> queue.bodies.deadBytes()
-                        >= Math.max(1, BodyQueue.estimatedLogBytes(queue.tracked.size(), queue.tracked.liveBytes())))
-                .sorted(Comparator.comparingLong((QueueData queue) -> queue.bodies.deadBytes())
-                        .reversed())
-                .map(queue -> queue.bodies.findPinningBodies(queue, limit))
-                .filter(found -> !found.bodies().isEmpty())
-                .findFirst()
-                .orElse(null);
+        return Cleaning.choose(queues.all(), deadBytes, limit);
     }
 
     /**
@@ -403,11 +362,21 @@ public final class QueueState {
     }
 
     /**
-     * Serializes the whole state: see {@link StateSnapshot}. Takes a few kilobytes per queue (up to about 300 with a
-     * byte limit) and 10 to 20 bytes per tracked message.
+     * Returns an immutable image of the state. Its cost grows with the number of queues, but not with their messages or
+     * keys.
      */
+    public StateImage freeze() {
+        return StateSnapshot.freeze(this, new Image(bytes -> copiedBytes += bytes));
+    }
+
+    /** Returns the total of the heap bytes that changes have copied because an image may still need the original. */
+    public long copiedBytes() {
+        return copiedBytes;
+    }
+
+    /** Serializes the whole state into one array. For a large state, stream {@link #freeze} instead. */
     public byte[] snapshot() {
-        return StateSnapshot.write(this);
+        return freeze().toByteArray();
     }
 
     /** Restores the state of a snapshot; throws {@link MalformedBytesException} when this release cannot read it. */
@@ -420,12 +389,9 @@ public final class QueueState {
         return StateSnapshot.read(snapshot, Rules::of);
     }
 
-    /**
-     * Returns a hash of the queues, sessions and members, excluding the index and time of the last entry. Identical on
-     * all members at the same index.
-     */
+    /** See {@link StateImage#hash}. */
     public long hash() {
-        return StateSnapshot.hash(this);
+        return freeze().hash();
     }
 
     SortedSet<UUID> members() {

@@ -1,14 +1,18 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +34,21 @@ final class Queues {
     /** Caps these ids at 2^52, which is reached after 139 years. */
     private static final long MAX_RESTORE_MILLIS = (1L << 52) / RESTORE_IDS_PER_MILLI;
 
+    /** The heap bytes of an empty queue. */
+    private static final int QUEUE_BYTES = 2_000;
+
     /** Sorted, so that every member iterates over the queues in the same order. */
     private final TreeMap<String, QueueData> byName = new TreeMap<>();
+
+    /** The queues that have a due time. Like the next two fields, up to date after each batch. */
+    private final TreeSet<QueueData> byDue = new TreeSet<>(
+            Comparator.comparingLong((QueueData queue) -> queue.indexedDue).thenComparing(QueueData::name));
+
+    /** See {@link MoveDeadLetters#isSource}. */
+    private final TreeMap<String, QueueData> moveSources = new TreeMap<>();
+
+    /** The sum of {@link QueueData#heapBytes}. */
+    private long indexedBytes;
 
     private int maxQueues;
 
@@ -106,6 +123,10 @@ final class Queues {
         }
         level = newLevel;
         rules = byLevel.apply(level);
+        if (rules.allowsMoreQueues() && maxQueues == QueueState.DEFAULT_MAX_QUEUES) {
+            maxQueues = QueueState.MAX_QUEUES;
+        }
+        onCountChanged();
         recentTakes = recentTakes.withRules(rules);
         bucketBudget.shared = rules.sharesBucketBudget();
     }
@@ -132,8 +153,34 @@ final class Queues {
         return dead;
     }
 
-    int recordCount() {
-        return sends.keys.size() + sends.recent.size() + settled.size() + recentTakes.size();
+    /** See {@link QueueState#heapUsage}. */
+    HeapUsage heapUsage(long minBytes) {
+        Map<String, Long> large = new TreeMap<>();
+        long[] ofQueues = {indexedBytes};
+        if (minBytes < Long.MAX_VALUE) {
+            byName.values().stream()
+                    .filter(queue -> queue.indexedBytes >= minBytes)
+                    .forEach(queue -> large.put(queue.name(), queue.indexedBytes));
+        }
+        sends.keys.forEachHeapUsage((name, bytes) -> {
+            ofQueues[0] += bytes;
+            if (bytes >= minBytes) {
+                large.merge(name, bytes, Long::sum);
+            }
+        });
+        long shared = (long) QUEUE_BYTES * byName.size()
+                + sends.recent.heapBytes()
+                + settled.heapBytes()
+                + recentTakes.heapBytes();
+        return new HeapUsage(ofQueues[0], shared, large);
+    }
+
+    /** Extends all leases. */
+    void extendLeases(long millis) {
+        for (QueueData queue : byName.values()) {
+            queue.tracked.extendLeases(millis);
+            reindex(queue);
+        }
     }
 
     /** Applies a batch, and returns the results of its commands in order. */
@@ -218,10 +265,15 @@ final class Queues {
     /** Expires everything that is due: leases, delays, TTLs, idempotency keys and records of settled deliveries. */
     private void processDue(long index, long time, DeliveryRules deliveries) {
         settled.evictExpired(index, time, rules.limits().maxSettledEvictions());
-        for (QueueData queue : byName.values()) {
-            if (queue.nextDue() <= time && deliveries.processDue(queue)) {
+        List<QueueData> due = dueQueues(time);
+        if (!rules.isolatesQueues()) {
+            due.sort(Comparator.comparing(QueueData::name));
+        }
+        for (QueueData queue : due) {
+            if (deliveries.processDue(queue, due.size())) {
                 touched.add(queue);
             }
+            reindex(queue);
         }
         sends.keys.evictExpired(time);
         sends.recent.evictExpired(time, rules.limits().maxKeyEvictions());
@@ -231,24 +283,29 @@ final class Queues {
     /** Returns a queue with a lease or delay that is due by the given time, or null. */
     @Nullable
     QueueData findDueQueue(long time) {
-        if (time >= nothingDueBefore) {
-            for (QueueData queue : byName.values()) {
-                if (queue.nextDue() <= time && queue.nextDue() < Long.MAX_VALUE) {
-                    return queue;
-                }
+        return byDue.isEmpty() || byDue.first().indexedDue > time ? null : byDue.first();
+    }
+
+    /** Returns the queues that have something due by the given time, the longest overdue first. */
+    private List<QueueData> dueQueues(long time) {
+        List<QueueData> due = new ArrayList<>();
+        for (QueueData queue : byDue) {
+            if (queue.indexedDue > time) {
+                break;
             }
+            due.add(queue);
         }
-        return null;
+        return due;
     }
 
     /** See {@link QueueState#awaitsRefill}. */
     boolean awaitsRefill(long time) {
-        return time >= nothingDueBefore && byName.values().stream().anyMatch(queue -> queue.awaitsRefill(time));
+        return nextDue() <= time && dueQueues(time).stream().anyMatch(queue -> queue.awaitsRefill(time));
     }
 
     /** See {@link QueueState#findMovableDeadLetters}. */
     MoveDeadLetters.@Nullable Candidates findMovableDeadLetters(String after, long appliedIndex, int limit) {
-        for (var queues : List.of(byName.tailMap(after, false), byName.headMap(after, true))) {
+        for (var queues : List.of(moveSources.tailMap(after, false), moveSources.headMap(after, true))) {
             for (QueueData queue : queues.values()) {
                 MoveDeadLetters.Candidates found = MoveDeadLetters.candidates(queue, this, appliedIndex, limit);
                 if (found != null) {
@@ -261,11 +318,31 @@ final class Queues {
 
     /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
-        long next = Long.MAX_VALUE;
-        for (QueueData queue : byName.values()) {
-            next = Math.min(next, queue.nextDue());
+        return byDue.isEmpty() ? Long.MAX_VALUE : byDue.first().indexedDue;
+    }
+
+    /** Updates the indexes and totals after a queue has changed. */
+    private void reindex(QueueData queue) {
+        long due = queue.nextDue();
+        if (due != queue.indexedDue) {
+            byDue.remove(queue);
+            queue.indexedDue = due;
+            if (due < Long.MAX_VALUE) {
+                byDue.add(queue);
+            }
         }
-        return next;
+        if (MoveDeadLetters.isSource(queue)) {
+            moveSources.put(queue.name(), queue);
+        } else {
+            moveSources.remove(queue.name());
+        }
+        long bytes = queue.heapBytes();
+        indexedBytes += bytes - queue.indexedBytes;
+        queue.indexedBytes = bytes;
+    }
+
+    private void onCountChanged() {
+        bucketBudget.manyQueues = rules.allowsMoreQueues() && byName.size() > QueueState.DEFAULT_MAX_QUEUES;
     }
 
     /** See {@link QueueState#onRestoredFromBackup}. */
@@ -274,7 +351,10 @@ final class Queues {
                 RESTORE_IDS_PER_MILLI * Math.min(MAX_RESTORE_MILLIS, Math.max(0, epochMillis - RESTORE_EPOCH_MILLIS));
         nextUid += RESTORE_ID_GAP;
         idFloor += restoreGap(idFloor, idByClock);
-        byName.values().forEach(queue -> queue.skipIds(restoreGap(queue.nextId(), idByClock)));
+        for (QueueData queue : byName.values()) {
+            queue.skipIds(restoreGap(queue.nextId(), idByClock));
+            reindex(queue);
+        }
         if (secret != 0) { // derive a secret that cannot be guessed without the previous one
             long mixed = (secret ^ time ^ epochMillis) * 0x9E3779B97F4A7C15L;
             mixed = (mixed ^ (mixed >>> 32)) * 0xD6E8FEB86659FD93L;
@@ -286,24 +366,25 @@ final class Queues {
         return idByClock > nextId ? idByClock - nextId : RESTORE_ID_GAP;
     }
 
-    void write(WireWriter out) {
+    void write(Image image) {
+        WireWriter out = image.out();
         out.putVarint(maxQueues);
         out.putVarint(nextUid);
         out.putVarint(idFloor);
         if (level > 1) {
             out.putVarint(secret);
-            sends.keys.write(out, level);
-            settled.write(out);
+            sends.keys.write(image, level);
+            settled.write(image);
             recentTakes.write(out);
         }
         if (level >= CommandCodec.LEVEL_6) {
             clients.write(out);
         }
         if (level >= CommandCodec.LEVEL_7) {
-            sends.recent.write(out);
+            sends.recent.write(image);
         }
         out.putVarint(byName.size());
-        byName.values().forEach(queue -> queue.write(out, level));
+        byName.values().forEach(queue -> queue.write(image, level));
     }
 
     /**
@@ -339,9 +420,13 @@ final class Queues {
             if (!Name.isValid(name) || name.compareTo(previous) <= 0) {
                 throw in.malformed("queue name '" + name + "' not allowed here");
             }
-            queues.byName.put(name, QueueData.read(in, name, queues, interim));
+            QueueData queue = QueueData.read(in, name, queues, interim);
+            queues.byName.put(name, queue);
+            queues.sends.keys.onSettings(queue);
+            queues.reindex(queue);
             previous = name;
         }
+        queues.onCountChanged();
         if (interim != null) {
             interim.finish();
         }
@@ -363,12 +448,17 @@ final class Queues {
             queue.setMetadata(new QueueMetadata(QueueMetadata.NONE.labels(), epochMillis, epochMillis));
         }
         byName.put(name, queue);
+        onCountChanged();
         return queue;
     }
 
     void delete(QueueData queue, ChangeRuns runs) {
         idFloor = Math.max(idFloor, queue.nextId());
         byName.remove(queue.name());
+        onCountChanged();
+        byDue.remove(queue);
+        moveSources.remove(queue.name());
+        indexedBytes -= queue.indexedBytes;
         touched.remove(queue);
         sends.keys.drop(queue);
         settled.drop(queue.uid());
@@ -383,10 +473,11 @@ final class Queues {
 
     /** Publishes the stats of the queues that the batch changed, and updates the next due time. */
     private void publishStats(Changes changes) {
-        nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.nextExpiry));
+        nothingDueBefore = Math.min(nothingDueBefore, Math.min(settled.nextDue(), sends.keys.nextExpiry()));
         nothingDueBefore = Math.min(nothingDueBefore, sends.recent.nextDue());
         for (QueueData queue : touched) {
-            nothingDueBefore = Math.min(nothingDueBefore, queue.nextDue());
+            reindex(queue);
+            nothingDueBefore = Math.min(nothingDueBefore, queue.indexedDue);
             changes.stats(queue.stats());
         }
         touched.clear();

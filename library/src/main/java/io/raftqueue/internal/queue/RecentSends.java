@@ -1,7 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.util.UUID;
 
 /**
@@ -11,11 +11,10 @@ import java.util.UUID;
 public final class RecentSends {
     public static final long WINDOW_MILLIS = 600_000;
 
-    private final KeyArena arena = new KeyArena();
-    private KeyTable table = new KeyTable(arena);
+    private KeyTable table = new KeyTable();
 
-    int size() {
-        return table.size();
+    long heapBytes() {
+        return table.heapBytes();
     }
 
     /** Identifies a send. Includes the content, so that sends which share a retry id do not displace each other. */
@@ -25,38 +24,33 @@ public final class RecentSends {
 
     /** Returns the id of the first message of the send with this hash, or 0 if there is none. */
     long find(UUID hash, long time) {
-        int slot = table.find(hash);
-        boolean known = slot >= 0 && arena.get(slot, KeyArena.TIME) > time - WINDOW_MILLIS;
-        return known ? arena.get(slot, KeyArena.ID) : 0;
+        KeyTable.Key key = table.find(hash);
+        return key != null && key.time() > time - WINDOW_MILLIS ? key.id() : 0;
     }
 
     void add(UUID hash, long content, long firstId, long time, int capacity) {
-        int before = nextDue() <= time ? table.find(hash) : -1; // only an expired record can have this hash
-        if (before >= 0 || table.size() >= capacity) {
-            table.remove(before >= 0 ? before : table.first());
+        if (table.size() >= capacity && table.find(hash) == null) { // an expired record may have this hash
+            table.removeFirst();
         }
-        table.add(hash, firstId, content, time);
+        table.put(hash, firstId, content, time);
     }
 
     /** Returns when the oldest record expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
-        return table.size() == 0 ? Long.MAX_VALUE : arena.get(table.first(), KeyArena.TIME) + WINDOW_MILLIS;
+        return table.size() == 0 ? Long.MAX_VALUE : table.firstTime() + WINDOW_MILLIS;
     }
 
     void evictExpired(long time, int limit) {
         for (int i = 0; i < limit && table.size() > 0 && nextDue() <= time; i++) {
-            table.remove(table.first());
-            if (table.size() == 0) {
-                arena.clear();
-            }
+            table.removeFirst();
         }
     }
 
-    void write(WireWriter out) {
-        table.write(out);
+    void write(Image image) {
+        table.write(image);
     }
 
     void read(WireReader in, int capacity) {
-        table = KeyTable.read(in, arena, 0, capacity);
+        table = KeyTable.read(in, 0, capacity);
     }
 }

@@ -18,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * cannot crowd out others. A queue with fewer evicts the oldest record of the least recently used queue.
  */
 final class RecentTakes {
+    private static final int RUN_BYTES = 130;
+
     /** Enough for several maximum-size takes. A queue keeps at least this many records if few other queues are busy. */
     static final int PER_QUEUE_SHARE = 5_000;
 
@@ -25,7 +27,7 @@ final class RecentTakes {
      * @param deliveries the delivery count before the take
      * @param expires see {@link TrackedMessage#expires}
      * @param timeToLive see {@link TrackedMessage#timeToLive}
-     * @param lostName see {@link TrackedMessage#hasLostName}; the body still has the name
+     * @param lostName see {@link TrackedMessage#lostName}; the body still has the name
      */
     private record Metadata(int deliveries, long expires, long timeToLive, boolean lostName) {}
 
@@ -66,16 +68,16 @@ final class RecentTakes {
         return converted;
     }
 
-    int size() {
-        return size;
+    long heapBytes() {
+        return (long) RUN_BYTES * size;
     }
 
     void recordTake(long queue, TrackedMessage message) {
-        if (message.deliveries > 0 || message.expires > 0 || message.timeToLive >= 0 || message.hasLostName()) {
+        if (message.deliveries > 0 || message.expires > 0 || message.timeToLive >= 0 || message.lostName) {
             add(
                     queue,
                     message.id,
-                    new Metadata(message.deliveries, message.expires, message.timeToLive, message.hasLostName()));
+                    new Metadata(message.deliveries, message.expires, message.timeToLive, message.lostName));
         }
     }
 
@@ -165,7 +167,7 @@ final class RecentTakes {
             message.expires = before.expires();
             message.timeToLive = before.timeToLive();
             if (before.lostName()) {
-                message.loseName();
+                message.lostName = true;
             }
         }
     }

@@ -1,8 +1,8 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
-import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.TreeSet;
@@ -45,26 +45,26 @@ final class ReturnableIds {
     }
 
     /**
-     * @param remaining the messages that survived the purge, in order
+     * @param dead the dead letters, which survive the purge
      */
-    void onPurged(long newFrom, Collection<TrackedMessage> remaining) {
+    void onPurged(long newFrom, IdRuns dead) {
         from = newFrom;
         older.clear();
-        survivors = survivors == null ? null : survivors(remaining);
+        survivors = survivors == null ? null : dead;
     }
 
-    private static IdRuns survivors(Collection<TrackedMessage> remaining) {
-        IdRuns dead = new IdRuns();
-        remaining.stream().filter(message -> message.state.isDead()).forEach(message -> dead.add(message.id, 1));
-        return dead;
+    long heapBytes() {
+        return survivors == null ? 0 : survivors.heapBytes();
     }
 
     /** Switches to the rules of level 6. */
-    void upgradeToLevel6(Collection<TrackedMessage> messages) {
+    void upgradeToLevel6(Iterable<TrackedMessage> messages) {
         TreeSet<Long> all = new TreeSet<>(older);
-        messages.stream()
-                .filter(message -> message.id < from && !message.purged)
-                .forEach(message -> all.add(message.id));
+        for (TrackedMessage message : messages) {
+            if (message.id < from && !message.purged) {
+                all.add(message.id);
+            }
+        }
         older.clear();
         IdRuns runs = new IdRuns();
         all.forEach(id -> runs.add(id, 1));
@@ -75,10 +75,11 @@ final class ReturnableIds {
      * Writes the first returnable id as a varint, a varint count of older returnable ids (from 1,024 on, 2,048 plus
      * twice the count), and those ids. From level 6 on, the older ids are written by {@link IdRuns#writeRuns} instead.
      */
-    void write(WireWriter out) {
+    void write(Image image) {
+        WireWriter out = image.out();
         out.putVarint(from);
         if (survivors != null) {
-            survivors.writeRuns(out, 0);
+            survivors.writeRuns(image, 0);
             return;
         }
         out.putVarint(older.size() < LARGE_COUNT ? older.size() : 2 * LARGE_COUNT + 2 * older.size());

@@ -23,7 +23,11 @@ package io.raftqueue.internal.queue;
  * @param hasPrioritiesAndNames whether messages have priorities and names: a returned message gets them back from its
  *     reserved headers, and may have overtaken older messages
  * @param recordsCreation whether a queue records when it was created
- * @param limits identical at all levels
+ * @param isolatesQueues whether the queues that have something due share an entry's expirations equally, and queues with
+ *     few idempotency keys have a reserve
+ * @param purgesInSteps whether a large purge leaves the release of bodies to later entries
+ * @param allowsMoreQueues whether the default limit on queues is {@link QueueState#MAX_QUEUES}
+ * @param limits identical at all levels, except for the expirations
  */
 record Rules(
         boolean groups,
@@ -39,20 +43,23 @@ record Rules(
         boolean findsQuotedKeys,
         boolean hasPrioritiesAndNames,
         boolean recordsCreation,
+        boolean isolatesQueues,
+        boolean purgesInSteps,
+        boolean allowsMoreQueues,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
      * shrinks them so that random scenarios reach them.
      *
      * @param maxExpirations the maximum number of leases, delays and TTLs that one entry expires across all queues;
-     *     later entries handle the rest. A run dropped together counts as one
+     *     later entries handle the rest. A run dropped together counts as one, and so does a step of a purge
      * @param maxKeyEvictions the maximum number of expired keys that one entry evicts, unless a send needs the capacity
      * @param maxSettledEvictions the maximum number of aged records of settled deliveries that one entry evicts
      * @param maxOlderReturnable before level 6, how many dead letters that survived a purge may be taken and still be
      *     returnable
      * @param maxRecentTakes the number of taken messages, or runs, whose metadata is retained. Enough for 64 callers
      *     with maximum-size takes; about 10 MB of heap
-     * @param maxRecentSends the capacity of {@link RecentSends}; about 25 MB of heap
+     * @param maxRecentSends the capacity of {@link RecentSends}; about 10 MB of heap
      */
     record Limits(
             int maxExpirations,
@@ -61,13 +68,15 @@ record Rules(
             int maxOlderReturnable,
             int maxRecentTakes,
             int maxRecentSends) {
-        static final Limits DEFAULT = new Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000);
+        static final Limits DEFAULT = new Limits(2_000, 1_000, 1_000, 5_000, 65_536, 250_000);
+        static final Limits BEFORE_LEVEL_8 = new Limits(10_000, 1_000, 1_000, 5_000, 65_536, 250_000);
     }
 
     static Rules of(int level) {
         boolean level5 = level >= CommandCodec.LEVEL_5;
         boolean level6 = level >= CommandCodec.LEVEL_6;
         boolean level7 = level >= CommandCodec.LEVEL_7;
+        boolean level8 = level >= CommandCodec.LEVEL_8;
         return new Rules(
                 level5,
                 level5,
@@ -82,6 +91,9 @@ record Rules(
                 level7,
                 level7,
                 level7,
-                Limits.DEFAULT);
+                level8,
+                level8,
+                level8,
+                level8 ? Limits.DEFAULT : Limits.BEFORE_LEVEL_8);
     }
 }

@@ -1,7 +1,7 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.util.function.LongSupplier;
 
 /**
@@ -45,11 +45,11 @@ final class SecondaryBodies {
         return next++;
     }
 
-    void write(WireWriter out) {
-        out.putVarint(uid());
+    void write(Image image) {
+        image.out().putVarint(uid());
         if (uid() > 0) {
-            out.putVarint(next);
-            bodies.write(out, next);
+            image.out().putVarint(next);
+            bodies.write(image, next);
         }
     }
 

@@ -125,9 +125,9 @@ final class SendRules {
 
     /** Removes the waiting message with this name. */
     Result cancel(QueueData queue, String name, BatchContext batch) {
-        UUID hash = queue.tracked.names.hash(name);
-        TrackedMessage waiting = queue.tracked.names.waiting(hash);
-        TrackedMessage leased = queue.tracked.names.leased(hash);
+        UUID hash = queue.tracked.names().hash(name);
+        TrackedMessage waiting = queue.tracked.names().waiting(hash);
+        TrackedMessage leased = queue.tracked.names().leased(hash);
         if (waiting != null) {
             queue.purge(waiting, batch.runs);
         }
@@ -135,8 +135,8 @@ final class SendRules {
     }
 
     /** Returns the send that used this idempotency key within the queue's window, or null. */
-    IdempotencyKeys.@Nullable Sent findKey(QueueData queue, String key, long time) {
-        IdempotencyKeys.Sent previous = keys.find(queue, storedForm(key), time);
+    KeyTable.@Nullable Key findKey(QueueData queue, String key, long time) {
+        KeyTable.Key previous = keys.find(queue, storedForm(key), time);
         if (previous != null || !queues.rules().findsQuotedKeys()) {
             return previous;
         }

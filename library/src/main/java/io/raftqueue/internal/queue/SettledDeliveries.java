@@ -1,10 +1,11 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
+import io.raftqueue.internal.queue.SettledRecords.Settled;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +60,8 @@ final class SettledDeliveries {
     /** The first minute starts after the oldest record. */
     private final ArrayDeque<Minute> minutes = new ArrayDeque<>();
 
-    /** Returns an upper bound on the number of records. */
-    int size() {
-        return (int) ((records.end() - records.start()) / SettledRecords.length(0));
+    long heapBytes() {
+        return records.heapBytes();
     }
 
     /**
@@ -96,12 +96,11 @@ final class SettledDeliveries {
     }
 
     private void evictOldest() {
-        int oldest = records.first();
-        Watermarks queue = watermarks.get(records.queue(oldest));
+        Settled oldest = records.removeFirst();
+        Watermarks queue = watermarks.get(oldest.queue());
         if (queue != null) {
-            queue.evicted = Math.max(queue.evicted, Math.abs(records.entry(oldest)));
+            queue.evicted = Math.max(queue.evicted, Math.abs(oldest.entry()));
         }
-        records.removeFirst();
     }
 
     /** Records that a message was removed, by an ack of its latest delivery or for another reason. */
@@ -111,9 +110,9 @@ final class SettledDeliveries {
         if (message.entry == 0 || (acknowledged && first && needsNoRecord(queue, message.entry))) {
             return;
         }
-        int offset = records.find(queue, message.id);
+        Settled record = records.find(queue, message.id);
         // An ack with sends has already added its record.
-        if (offset < 0 || records.entry(offset) != message.entry) {
+        if (record == null || record.entry() != message.entry) {
             watermarks.computeIfAbsent(queue, uid -> new Watermarks());
             add(queue, message.id, acknowledged ? message.entry : -message.entry, 0, List.of());
         }
@@ -144,14 +143,11 @@ final class SettledDeliveries {
     }
 
     void add(long queue, long id, long entry, long fingerprint, List<Long> sent) {
-        int before = records.find(queue, id);
-        if (before >= 0) {
-            records.supersede(before);
-        }
+        records.supersede(queue, id);
         while (!records.hasCapacityFor(sent.size())) {
             evictOldest();
         }
-        records.add(queue, id, entry, fingerprint, sent);
+        records.add(new Settled(queue, id, entry, fingerprint, sent));
         Watermarks marks = watermarks.get(queue);
         if (marks != null) {
             marks.newest = Math.max(marks.newest, Math.abs(entry));
@@ -160,27 +156,20 @@ final class SettledDeliveries {
 
     /** Whether the removed message was acknowledged by this delivery. */
     boolean wasAckedBy(long queue, long id, long entry) {
-        int offset = records.find(queue, id);
+        Settled record = records.find(queue, id);
         Watermarks marks = watermarks.get(queue);
-        return offset >= 0 ? records.entry(offset) == entry : marks == null || entry > marks.evicted;
+        return record != null ? record.entry() == entry : marks == null || entry > marks.evicted;
     }
 
     /** Returns what was sent with the ack of this delivery, or null if there was no such ack. */
     @Nullable
     Sent sent(long queue, Delivery delivery) {
-        int offset = records.find(queue, delivery.id());
-        if (offset < 0 || records.entry(offset) != delivery.entry() || records.sends(offset) == 0) {
-            return null;
-        }
-        return new Sent(records.fingerprint(offset), sent(offset));
-    }
-
-    private List<Long> sent(int offset) {
-        List<Long> ids = new ArrayList<>();
-        for (int i = 0; i < records.sends(offset); i++) {
-            ids.add(records.sent(offset, i));
-        }
-        return ids;
+        Settled record = records.find(queue, delivery.id());
+        return record == null
+                        || record.entry() != delivery.entry()
+                        || record.sent().isEmpty()
+                ? null
+                : new Sent(record.fingerprint(), record.sent());
     }
 
     /**
@@ -200,7 +189,8 @@ final class SettledDeliveries {
         watermarks.remove(queue);
     }
 
-    void write(WireWriter out) {
+    void write(Image image) {
+        WireWriter out = image.out();
         out.putVarint(watermarks.size());
         for (Map.Entry<Long, Watermarks> entry : watermarks.entrySet()) {
             out.putVarint(entry.getKey());
@@ -213,7 +203,7 @@ final class SettledDeliveries {
             out.putVarint(minute.index());
             out.putVarint(Math.max(0, minute.end() - records.start()));
         }
-        records.write(out);
+        records.write(image);
     }
 
     static SettledDeliveries read(WireReader in) {

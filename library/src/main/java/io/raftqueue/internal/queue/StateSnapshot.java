@@ -1,5 +1,6 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Map;
@@ -12,7 +13,7 @@ import java.util.function.IntFunction;
 
 /**
  * The snapshot format of a {@link QueueState}. Equal states have equal bytes, and the log adds checksums. Fields marked
- * (5) exist from version 5 on, and likewise for (6) and (7). {@link InterimLevels} reads versions 2 and 3;
+ * (5) exist from version 5 on, and likewise for the others. {@link InterimLevels} reads versions 2 and 3;
  * version 4 never existed.
  *
  * <pre>
@@ -54,50 +55,22 @@ import java.util.function.IntFunction;
  *              (7) the settings of that level; varint count of failed deliveries; string dead-letter queue, empty: none;
  *              varint creation and modification time; varint number of labels, each, ascending: strings name and value;
  *              with a rate limit: varint credit and time of its {@link TokenBucket}
+ *              (8) varint number of unfinished purges, oldest first, each: see {@link PurgedMessages#write}
  * </pre>
  */
 final class StateSnapshot {
-    private static final long FNV_OFFSET = 0xcbf29ce484222325L;
-    private static final long FNV_PRIME = 0x100000001b3L;
-
     private StateSnapshot() {}
 
-    /**
-     * Serializes twice, first to compute the size: the snapshot may take an eighth of the heap, and a growing array
-     * would take a third.
-     */
-    static byte[] write(QueueState state) {
-        int[] size = new int[1];
-        WireWriter.writeChunked(out -> write(state, out), (bytes, count) -> size[0] = Math.addExact(size[0], count));
-        WireWriter out = new WireWriter(size[0]);
-        write(state, out);
-        return out.toByteArray();
-    }
-
-    private static void write(QueueState state, WireWriter out) {
-        out.putByte(state.queues().level());
-        out.putVarint(state.appliedIndex());
-        out.putVarint(state.time());
+    static StateImage freeze(QueueState state, Image content) {
+        WireWriter header = new WireWriter(32);
+        header.putByte(state.queues().level());
+        header.putVarint(state.appliedIndex());
+        header.putVarint(state.time());
         if (state.queues().level() >= CommandCodec.LEVEL_6) {
-            out.putVarint(state.wallClockOffset());
+            header.putVarint(state.wallClockOffset());
         }
-        writeContent(state, out);
-    }
-
-    /** FNV-1a, 64 bit, over the content. */
-    static long hash(QueueState state) {
-        long[] hash = {FNV_OFFSET};
-        WireWriter.writeChunked(
-                out -> writeContent(state, out), (bytes, count) -> hash[0] = hash(hash[0], bytes, count));
-        return hash[0];
-    }
-
-    private static long hash(long before, byte[] bytes, int count) {
-        long hash = before;
-        for (int i = 0; i < count; i++) {
-            hash = (hash ^ (bytes[i] & 0xFF)) * FNV_PRIME;
-        }
-        return hash;
+        writeContent(state, content);
+        return new StateImage(header.toByteArray(), content);
     }
 
     static QueueState read(byte[] bytes, IntFunction<Rules> byLevel) {
@@ -138,7 +111,8 @@ final class StateSnapshot {
         return new Head(version, appliedIndex, time, wallClockOffset, members, readSessions(in));
     }
 
-    private static void writeContent(QueueState state, WireWriter out) {
+    private static void writeContent(QueueState state, Image image) {
+        WireWriter out = image.out();
         out.putVarint(state.members().size());
         state.members().forEach(out::putUuid);
         out.putVarint(state.sessions().size());
@@ -146,7 +120,7 @@ final class StateSnapshot {
             out.putUuid(session.getKey());
             session.getValue().write(out);
         }
-        state.queues().write(out);
+        state.queues().write(image);
     }
 
     private static SortedSet<UUID> readMembers(WireReader in) {

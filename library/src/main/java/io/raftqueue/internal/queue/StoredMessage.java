@@ -81,6 +81,6 @@ public record StoredMessage(
                 dead ? message.until : 0,
                 message.state == StoredState.LEASED ? message.consumer : null,
                 message.priority,
-                message.hasLostName());
+                message.lostName);
     }
 }

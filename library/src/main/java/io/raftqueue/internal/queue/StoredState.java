@@ -1,8 +1,11 @@
 package io.raftqueue.internal.queue;
 
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The state of a message in its queue. */
 public enum StoredState {
@@ -21,6 +24,10 @@ public enum StoredState {
     /** The states of dead letters. */
     public static final Set<StoredState> DEAD = Collections.unmodifiableSet(EnumSet.of(FAILED, REJECTED, EXPIRED));
 
+    private static final List<StoredState> BY_NUMBER = Stream.of(values())
+            .sorted(Comparator.comparingInt(StoredState::number))
+            .toList();
+
     private final int number;
 
     StoredState(int number) {
@@ -34,12 +41,7 @@ public enum StoredState {
 
     /** Returns the state with the given number. */
     static StoredState of(int number) {
-        for (StoredState state : values()) {
-            if (state.number == number) {
-                return state;
-            }
-        }
-        throw new IllegalArgumentException("unknown message state " + number);
+        return BY_NUMBER.get(number);
     }
 
     public boolean isDead() {

@@ -4,8 +4,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message that is stored individually rather than as part of a range: see {@link QueueData}. Only
- * {@link TrackedMessages} changes its state.
+ * A message that is stored individually rather than as part of a range: see {@link QueueData}. This object is a
+ * short-lived copy of a row of {@link TrackedMessages}.
  */
 final class TrackedMessage {
     final long id;
@@ -35,7 +35,7 @@ final class TrackedMessage {
     long timeToLive = -1;
 
     /**
-     * The {@link Group#hash} of the message's group, or 0. Messages of a group are delivered one at a time, in order.
+     * The {@link Groups#hash} of the message's group, or 0. Messages of a group are delivered one at a time, in order.
      */
     long group;
 
@@ -70,16 +70,18 @@ final class TrackedMessage {
     /** 0 to {@link MessageBody#MAX_PRIORITY}; always 0 in a group. */
     byte priority;
 
-    /** Null for most messages, which keeps this object at 128 bytes. */
-    private @Nullable Extras extras;
+    /** The {@link NameIndex#hash} of the message's name, or null. A dead letter keeps it for a requeue. */
+    @Nullable
+    UUID name;
 
-    private static final class Extras {
-        @Nullable
-        UUID name;
+    /** Whether another message took its name while it was leased, dead or taken. It has the hash until its lease ends. */
+    boolean lostName;
 
-        boolean lostName;
-        long firstDeliveredAtMillis;
-    }
+    /** See {@link DeliveryCommand.Lease#epochMillis}; 0 if no lease recorded it. */
+    long firstDeliveredAtMillis;
+
+    /** Whether it was ready and not blocked by its group when this copy was read. Set by {@link TrackedMessages}. */
+    boolean available;
 
     TrackedMessage(long id, long bodyQueue, long body, long bytes, long sentAtMillis) {
         this.id = id;
@@ -87,45 +89,6 @@ final class TrackedMessage {
         this.body = body;
         this.bytes = bytes;
         this.sentAtMillis = sentAtMillis;
-    }
-
-    private Extras extras() {
-        if (extras == null) {
-            extras = new Extras();
-        }
-        return extras;
-    }
-
-    /** Returns the {@link NameIndex#hash} of the message's name, or null. A dead letter keeps it for a requeue. */
-    @Nullable
-    UUID name() {
-        return extras == null ? null : extras.name;
-    }
-
-    void setName(UUID hash) {
-        extras().name = hash;
-    }
-
-    /** Whether another message took its name while it was leased, dead or taken. It has the hash until its lease ends. */
-    boolean hasLostName() {
-        return extras != null && extras.lostName;
-    }
-
-    void loseName() {
-        extras().lostName = true;
-    }
-
-    void forgetName() {
-        extras().name = null;
-    }
-
-    /** See {@link DeliveryCommand.Lease#epochMillis}; 0 if no lease recorded it. */
-    long firstDeliveredAtMillis() {
-        return extras == null ? 0 : extras.firstDeliveredAtMillis;
-    }
-
-    void setFirstDeliveredAt(long epochMillis) {
-        extras().firstDeliveredAtMillis = epochMillis;
     }
 
     /** Returns the message with the lower id, or null if both are null. */

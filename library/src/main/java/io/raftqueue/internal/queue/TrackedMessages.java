@@ -1,49 +1,53 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link TrackedMessage}s of one queue, indexed by id, state, due time, priority and name. */
+/**
+ * The {@link TrackedMessage}s of one queue, found by id, state, due time, priority, group and name. It returns copies: a
+ * change takes effect with {@link #update} or {@link #setState}.
+ */
 final class TrackedMessages {
     private static final int STATE_COUNT = StoredState.values().length;
+    private static final long DEAD_TAGS = tags(StoredState.DEAD);
 
-    /** The time at which a message's lease, delay or TTL expires. */
-    private record Due(long at, long id) implements Comparable<Due> {
-        @Override
-        public int compareTo(Due other) {
-            return at == other.at ? Long.compare(id, other.id) : Long.compare(at, other.at);
-        }
+    private final long queueUid;
+
+    /** The dead letters. They have their own table, so that a purge can replace the other. */
+    private final MessageTable dead;
+
+    /** The ids of the dead letters, so that a purge need not read them. */
+    private final IdRuns deadIds = new IdRuns();
+
+    private MessageTable live;
+    private Groups groups = new Groups();
+    private NameIndex names;
+
+    private final int[] counts = new int[STATE_COUNT];
+    private int available;
+    private int prioritized;
+
+    TrackedMessages(long queueUid) {
+        this.queueUid = queueUid;
+        dead = new MessageTable(queueUid);
+        live = new MessageTable(queueUid);
+        names = new NameIndex(live);
     }
 
-    private final TreeMap<Long, TrackedMessage> byId = new TreeMap<>();
+    static long tags(Set<StoredState> states) {
+        return states.stream().mapToLong(MessageTable::tag).sum();
+    }
 
-    /** The dead letters. */
-    private final TreeMap<Long, TrackedMessage> dead = new TreeMap<>();
-
-    final PriorityIndex prioritized = new PriorityIndex();
-    final NameIndex names = new NameIndex();
-
-    /** The messages without a priority that are available now. */
-    private final TreeMap<Long, TrackedMessage> ready = new TreeMap<>();
-
-    /** The oldest ready message of each group that has no available one. */
-    private final TreeMap<Long, TrackedMessage> blockedHeads = new TreeMap<>();
-
-    private final Map<Long, Group> groups = new TreeMap<>();
-
-    private final TreeSet<Due> due = new TreeSet<>();
-    private final int[] counts = new int[STATE_COUNT];
-    private long liveBytes;
+    NameIndex names() {
+        return names;
+    }
 
     int count(StoredState state) {
         return counts[state.number()];
@@ -53,251 +57,243 @@ final class TrackedMessages {
         return dead.size();
     }
 
-    /** Returns the number of ready messages that are blocked by another message of their group. */
-    int blocked() {
-        return count(StoredState.READY) - ready.size() - prioritized.size();
+    /** Returns a copy of the ids of the dead letters, in constant time. */
+    IdRuns deadIds() {
+        return deadIds.copy();
     }
 
-    int groups() {
-        return groups.size();
+    /** Returns the number of ready messages that are blocked by another message of their group. */
+    int blocked() {
+        return count(StoredState.READY) - available;
+    }
+
+    /** Returns the number of ready messages with a priority above 0. */
+    int prioritized() {
+        return prioritized;
     }
 
     int size() {
-        return byId.size();
+        return live.size() + dead.size();
     }
 
     /** Returns the payload bytes of all messages except dead letters. */
     long liveBytes() {
-        return liveBytes;
+        return live.bytes();
+    }
+
+    /** Returns the approximate size of all bodies and error texts in the log. */
+    long logBytes() {
+        return live.logBytes() + dead.logBytes();
+    }
+
+    long heapBytes() {
+        return live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
     }
 
     @Nullable
     TrackedMessage find(long id) {
-        return byId.get(id);
+        TrackedMessage message = live.find(id);
+        return message != null ? message : dead.find(id);
     }
 
-    /**
-     * Returns the messages in the given states, in id order starting at {@code id}. May include messages in other
-     * states.
-     */
-    Collection<TrackedMessage> from(long id, Set<StoredState> states) {
-        return (StoredState.DEAD.containsAll(states) ? dead : byId)
-                .tailMap(id, true)
-                .values();
+    /** Returns the first message from this id on that has any of the tags of {@link MessageTable}. */
+    @Nullable
+    TrackedMessage first(long tags, long fromId) {
+        return TrackedMessage.older(
+                (tags & ~DEAD_TAGS) == 0 ? null : live.first(tags, fromId),
+                (tags & DEAD_TAGS) == 0 ? null : dead.first(tags, fromId));
     }
 
-    Collection<TrackedMessage> inOrder() {
-        return byId.values();
+    /** Returns the messages from this id on that have any of the tags, in order. They may be changed meanwhile. */
+    Iterable<TrackedMessage> from(long tags, long fromId) {
+        return () -> iterator(tags, fromId);
     }
 
-    boolean isAvailable(TrackedMessage message) {
-        return message.priority > 0 ? message.state == StoredState.READY : ready.containsKey(message.id);
+    private Iterator<TrackedMessage> iterator(long tags, long fromId) {
+        return Stream.iterate(first(tags, fromId), Objects::nonNull, message -> first(tags, message.id + 1))
+                .iterator();
+    }
+
+    /** See {@link MessageTable#withSecondaryBodyBelow}. */
+    List<TrackedMessage> withSecondaryBodyBelow(long end) {
+        List<TrackedMessage> found = live.withSecondaryBodyBelow(end);
+        found.addAll(dead.withSecondaryBodyBelow(end));
+        return found;
     }
 
     /** Returns the id of the message that this one waits for, or 0 if it is not blocked by its group. */
     long blockedBy(TrackedMessage message) {
-        boolean blocked = message.state == StoredState.READY && !isAvailable(message);
-        return blocked ? Objects.requireNonNull(groups.get(message.group)).blocker().id : 0;
+        return message.state == StoredState.READY && !message.available ? groups.head(message.group) : 0;
     }
 
     /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
     @Nullable
     TrackedMessage oldestReady() {
-        return TrackedMessage.older(TrackedMessage.older(first(ready), first(blockedHeads)), prioritized.oldest());
-    }
-
-    private static @Nullable TrackedMessage first(NavigableMap<Long, TrackedMessage> index) {
-        return index.isEmpty() ? null : index.firstEntry().getValue();
+        return count(StoredState.READY) == 0 ? null : live.first(MessageTable.tag(StoredState.READY), 0);
     }
 
     /** Returns the next message to deliver, or null. */
     @Nullable
     TrackedMessage firstReady() {
-        return prioritized.size() == 0
-                ? first(ready)
-                : prioritized.highest().iterator().next();
+        return available == 0 ? null : live.first(MessageTable.availableTag(live.highestPriority()), 0);
     }
 
-    /** Returns the first run of available messages with consecutive ids and bodies, and equal delivery counts. */
-    List<TrackedMessage> readyRun(int max, long maxBytes, long time) {
+    /**
+     * Returns the run of available messages with consecutive ids and bodies, and equal priorities and delivery counts.
+     *
+     * @param head the result of {@link #firstReady}
+     */
+    List<TrackedMessage> readyRun(TrackedMessage head, int max, long maxBytes, long time) {
         var run = new ArrayList<TrackedMessage>();
-        long bytes = 0;
-        for (TrackedMessage next : prioritized.size() == 0 ? ready.values() : prioritized.highest()) {
-            TrackedMessage head = run.isEmpty() ? next : run.get(0);
+        long[] bytes = {0};
+        live.visit(head.id, next -> {
             boolean consecutive = next.id == head.id + run.size()
+                    && next.available
+                    && next.priority == head.priority
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
                     && next.deliveries == head.deliveries
-                    && next.firstDeliveredAtMillis() == head.firstDeliveredAtMillis();
-            bytes += next.bytes;
-            boolean overLimit = maxBytes > 0 && bytes > maxBytes && !run.isEmpty();
-            if (run.size() == max || !consecutive || overLimit || next.hasExpired(time)) {
-                break;
-            }
-            run.add(next);
-        }
+                    && next.firstDeliveredAtMillis == head.firstDeliveredAtMillis;
+            bytes[0] += next.bytes;
+            boolean overLimit = maxBytes > 0 && bytes[0] > maxBytes && !run.isEmpty();
+            return run.size() < max && consecutive && !overLimit && !next.hasExpired(time) && run.add(next);
+        });
         return run;
     }
 
     /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
     long nextDue() {
-        return due.isEmpty() ? Long.MAX_VALUE : due.first().at();
+        return live.nextDue();
     }
 
     /** Returns a message that is due by {@code time}, or null. */
     @Nullable
     TrackedMessage nextDue(long time) {
-        return nextDue() <= time ? byId.get(due.first().id()) : null;
+        long due = live.nextDue();
+        return due <= time && due < Long.MAX_VALUE ? live.firstDue() : null;
     }
 
+    /** Adds a message whose id is not tracked. */
     void add(TrackedMessage message) {
-        byId.put(message.id, message);
-        index(message, true);
+        change(message.id, null, message);
     }
 
-    void remove(TrackedMessage message) {
-        byId.remove(message.id);
-        unindex(message, true);
+    /** Stores the changes to a message. */
+    void update(TrackedMessage message) {
+        change(message.id, Objects.requireNonNull(find(message.id)), message);
     }
 
     /**
-     * Removes all messages except leased ones and dead letters, and returns them in order. Rebuilds the indexes if that
-     * is cheaper, because there may be a million to remove and few to keep.
+     * Stores the changes to a message, with a new state.
+     *
+     * @param until when the new state expires, or 0 for never
      */
-    List<TrackedMessage> removeWaiting() {
-        List<TrackedMessage> removed = new ArrayList<>();
-        List<TrackedMessage> kept = new ArrayList<>();
-        for (TrackedMessage message : byId.values()) {
-            boolean stays = message.state == StoredState.LEASED || message.state.isDead();
-            (stays ? kept : removed).add(message);
-        }
-        if (removed.size() > kept.size()) {
-            clear();
-            kept.forEach(this::add);
-        } else {
-            removed.forEach(this::remove);
+    void setState(TrackedMessage message, StoredState state, long until) {
+        message.state = state;
+        message.until = until;
+        update(message);
+    }
+
+    void remove(TrackedMessage message) {
+        change(message.id, Objects.requireNonNull(find(message.id)), null);
+    }
+
+    /**
+     * Removes the ready and delayed messages and returns them, in time proportional to the leased ones. Those stay, and are
+     * marked as purged.
+     */
+    MessageTable purge() {
+        List<TrackedMessage> leased = new ArrayList<>();
+        from(MessageTable.tag(StoredState.LEASED), 0).forEach(leased::add);
+        MessageTable removed = live;
+        live = new MessageTable(queueUid);
+        groups = new Groups();
+        names = new NameIndex(live);
+        Arrays.setAll(counts, state -> StoredState.of(state).isDead() ? counts[state] : 0);
+        available = 0;
+        prioritized = 0;
+        for (TrackedMessage message : leased) {
+            removed.remove(message);
+            message.purged = true;
+            add(message);
         }
         return removed;
     }
 
-    private void clear() {
-        byId.clear();
-        dead.clear();
-        ready.clear();
-        prioritized.clear();
-        names.clear();
-        blockedHeads.clear();
-        groups.clear();
-        due.clear();
-        Arrays.fill(counts, 0);
-        liveBytes = 0;
+    void extendLeases(long millis) {
+        for (TrackedMessage message : from(MessageTable.tag(StoredState.LEASED), 0)) {
+            setState(message, StoredState.LEASED, message.until + millis);
+        }
+    }
+
+    /** Returns frozen copies of the tables, which have no id in common. */
+    List<MessageTable.Frozen> freeze(Image image) {
+        return size() == 0 ? List.of() : List.of(live.freeze(image), dead.freeze(image));
     }
 
     /**
-     * @param until when the new state expires, or 0 for never
+     * The only place that changes the tables and indexes.
+     *
+     * @param before the message as it is stored, or null
+     * @param after what it becomes, or null
      */
-    void setState(TrackedMessage message, StoredState state, long until) {
-        // The holder of a name stays it, unless it becomes a dead letter or was one.
-        boolean keepsName = !message.hasLostName() && !message.state.isDead() && !state.isDead();
-        unindex(message, !keepsName);
-        message.state = state;
-        message.until = until;
-        index(message, !keepsName);
-    }
-
-    /** Takes the name from a message, so that a new one can have it. */
-    void supersede(TrackedMessage message) {
-        unindex(message, true);
-        message.loseName();
-        index(message, true);
-    }
-
-    void extendLeases(long millis) {
-        for (TrackedMessage message : List.copyOf(byId.values())) {
-            if (message.state == StoredState.LEASED) {
-                setState(message, StoredState.LEASED, message.until + millis);
-            }
+    private void change(long id, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        TrackedMessage wasLive = before == null || before.state.isDead() ? null : before;
+        TrackedMessage isLive = after == null || after.state.isDead() ? null : after;
+        names.update(wasLive, isLive);
+        long group = isLive != null ? isLive.group : wasLive != null ? wasLive.group : 0;
+        boolean unblocked = group == 0 || updateGroup(group, id, wasLive, isLive) == id;
+        if (before != null) {
+            count(before, -1);
+        }
+        if (after != null) {
+            after.available = unblocked && after.state == StoredState.READY;
+            count(after, 1);
+        }
+        store(live, wasLive, isLive);
+        TrackedMessage wasDead = wasLive == null ? before : null;
+        TrackedMessage isDead = isLive == null ? after : null;
+        store(dead, wasDead, isDead);
+        if (wasDead == null && isDead != null) {
+            deadIds.add(id, 1);
+        } else if (wasDead != null && isDead == null) {
+            deadIds.remove(id);
         }
     }
 
-    private void index(TrackedMessage message, boolean withName) {
-        counts[message.state.number()]++;
-        liveBytes += message.state.isDead() ? 0 : message.bytes;
-        if (message.state.isDead()) {
-            dead.put(message.id, message);
-        }
-        if (message.group != 0 && !message.state.isDead()) {
-            Group group = groups.computeIfAbsent(message.group, hash -> new Group());
-            group.add(message);
-            refresh(group);
-        } else if (message.state == StoredState.READY && message.priority > 0) {
-            prioritized.add(message);
-        } else if (message.state == StoredState.READY) {
-            ready.put(message.id, message);
-        }
-        UUID name = withName ? message.name() : null;
-        if (name != null && !message.state.isDead()) {
-            names.add(message, name);
-        }
-        long at = dueAt(message);
-        if (at > 0) {
-            due.add(new Due(at, message.id));
+    private static void store(MessageTable table, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        if (after != null) {
+            table.put(after, before);
+        } else if (before != null) {
+            table.remove(before);
         }
     }
 
-    private void refresh(Group group) {
-        TrackedMessage next = group.next();
-        TrackedMessage blocked = next == null ? group.firstReady() : null;
-        replace(ready, group.ready, next);
-        replace(blockedHeads, group.blocked, blocked);
-        group.ready = next;
-        group.blocked = blocked;
+    /** Updates the availability of the group's other messages, and returns its head. */
+    private long updateGroup(long group, long id, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
+        long oldHead = groups.head(group);
+        groups.update(before, after);
+        long head = groups.head(group);
+        if (head != oldHead) {
+            setHead(oldHead == id ? 0 : oldHead, false);
+            setHead(head == id ? 0 : head, true);
+        }
+        return head;
     }
 
-    private static void replace(
-            Map<Long, TrackedMessage> index, @Nullable TrackedMessage before, @Nullable TrackedMessage after) {
-        if (before != after) {
-            if (before != null) {
-                index.remove(before.id);
-            }
-            if (after != null) {
-                index.put(after.id, after);
-            }
+    /** @param id 0 for no message */
+    private void setHead(long id, boolean isHead) {
+        TrackedMessage message = id == 0 ? null : live.find(id);
+        if (message != null && message.state == StoredState.READY) {
+            message.available = isHead;
+            live.put(message, message); // nothing else has changed
+            available += isHead ? 1 : -1;
         }
     }
 
-    /** Returns when the message's lease, delay or TTL expires, or 0 for never. */
-    private static long dueAt(TrackedMessage message) {
-        if (message.state.isDead() || message.state == StoredState.READY) {
-            return message.state.isDead() ? 0 : message.expires;
-        }
-        boolean expiresFirst = message.state == StoredState.DELAYED && message.expires > 0;
-        return expiresFirst ? Math.min(message.until, message.expires) : message.until;
-    }
-
-    private void unindex(TrackedMessage message, boolean withName) {
-        counts[message.state.number()]--;
-        liveBytes -= message.state.isDead() ? 0 : message.bytes;
-        dead.remove(message.id);
-        if (message.group != 0 && !message.state.isDead()) {
-            Group group = Objects.requireNonNull(groups.get(message.group));
-            group.remove(message);
-            refresh(group);
-            if (group.isEmpty()) {
-                groups.remove(message.group);
-            }
-        } else if (message.state == StoredState.READY && message.priority > 0) {
-            prioritized.remove(message);
-        } else if (message.state == StoredState.READY) {
-            ready.remove(message.id);
-        }
-        UUID name = withName ? message.name() : null;
-        if (name != null && !message.state.isDead()) {
-            names.remove(message, name);
-        }
-        long at = dueAt(message);
-        if (at > 0) {
-            due.remove(new Due(at, message.id));
-        }
+    private void count(TrackedMessage message, int sign) {
+        counts[message.state.number()] += sign;
+        available += message.available ? sign : 0;
+        prioritized += message.available && message.priority > 0 ? sign : 0;
     }
 }

@@ -1,5 +1,8 @@
 package io.raftqueue.internal.queue;
 
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.Row;
+import io.raftqueue.internal.queue.MessageTable.Frozen;
 import io.raftqueue.internal.text.ConsumerName;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
@@ -7,8 +10,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** The snapshot format of {@link TrackedMessages}. Each message has flags that say which of its fields follow. */
 final class TrackedMessagesCodec {
@@ -34,17 +39,24 @@ final class TrackedMessagesCodec {
 
     private TrackedMessagesCodec() {}
 
-    static void write(TrackedMessages messages, WireWriter out, long queueUid, int level) {
+    /** @param tables with no id in common */
+    static void write(List<Frozen> tables, Image image, long queueUid, int level) {
+        if (tables.isEmpty()) {
+            write(tables, image.out(), queueUid, level);
+        } else {
+            image.defer(out -> write(tables, out, queueUid, level));
+        }
+    }
+
+    private static void write(List<Frozen> tables, WireWriter out, long queueUid, int level) {
         var holders = new TreeSet<UUID>();
         var consumers = new TreeSet<String>();
-        messages.inOrder().forEach(message -> {
-            if (message.holder != null) {
-                holders.add(message.holder);
+        for (Frozen table : tables) {
+            for (Recipients.Recipient recipient : table.recipients()) {
+                Optional.ofNullable(recipient.holder()).ifPresent(holders::add);
+                Optional.ofNullable(recipient.consumer()).ifPresent(consumers::add);
             }
-            if (message.consumer != null) {
-                consumers.add(message.consumer);
-            }
-        });
+        }
         out.putVarint(holders.size());
         holders.forEach(out::putUuid);
         List<UUID> numbered = List.copyOf(holders);
@@ -53,9 +65,10 @@ final class TrackedMessagesCodec {
             consumers.forEach(out::putString);
         }
         List<String> numberedConsumers = List.copyOf(consumers);
-        out.putVarint(messages.size());
+        out.putVarint(tables.stream().mapToInt(table -> table.rows().size()).sum());
+        Merged messages = new Merged(tables);
         TrackedMessage previous = new TrackedMessage(0, 0, 0, 0, 0);
-        for (TrackedMessage message : messages.inOrder()) {
+        for (TrackedMessage message = messages.next(); message != null; message = messages.next()) {
             boolean inPlace = message.bodyQueue == queueUid;
             boolean hasDiedAt = message.state.isDead() && message.until > 0;
             out.putVarint(message.id - previous.id - 1);
@@ -72,9 +85,9 @@ final class TrackedMessagesCodec {
                     | (hasDiedAt ? DIED_AT : 0)
                     | (message.consumer != null ? CONSUMER : 0)
                     | (message.priority > 0 ? PRIORITY : 0)
-                    | (message.name() != null ? NAMED : 0)
-                    | (message.hasLostName() ? LOST_NAME : 0)
-                    | (message.firstDeliveredAtMillis() > 0 ? FIRST_DELIVERY : 0));
+                    | (message.name != null ? NAMED : 0)
+                    | (message.lostName ? LOST_NAME : 0)
+                    | (message.firstDeliveredAtMillis > 0 ? FIRST_DELIVERY : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
             }
@@ -109,16 +122,49 @@ final class TrackedMessagesCodec {
         }
     }
 
+    /** Reads several tables in id order. */
+    private static final class Merged {
+        private final List<Frozen> tables;
+        private final @Nullable Row[] heads;
+
+        Merged(List<Frozen> tables) {
+            this.tables = tables;
+            heads = new Row[tables.size()];
+            for (int i = 0; i < heads.length; i++) {
+                heads[i] = tables.get(i).rows().first();
+            }
+        }
+
+        @Nullable
+        TrackedMessage next() {
+            int table = 0;
+            Row oldest = null;
+            for (int i = 0; i < heads.length; i++) {
+                Row head = heads[i];
+                if (head != null && (oldest == null || Frozen.id(head) < Frozen.id(oldest))) {
+                    table = i;
+                    oldest = head;
+                }
+            }
+            if (oldest == null) {
+                return null;
+            }
+            TrackedMessage message = tables.get(table).message(oldest);
+            heads[table] = oldest.next();
+            return message;
+        }
+    }
+
     private static void writeScheduling(TrackedMessage message, WireWriter out) {
         if (message.priority > 0) {
             out.putByte(message.priority);
         }
-        UUID name = message.name();
+        UUID name = message.name;
         if (name != null) {
             out.putUuid(name);
         }
-        if (message.firstDeliveredAtMillis() > 0) {
-            out.putVarint(message.firstDeliveredAtMillis());
+        if (message.firstDeliveredAtMillis > 0) {
+            out.putVarint(message.firstDeliveredAtMillis);
         }
     }
 
@@ -130,19 +176,19 @@ final class TrackedMessagesCodec {
             message.priority = (byte) in.getVarint(1, MessageBody.MAX_PRIORITY, "priority");
         }
         if ((flags & LOST_NAME) != 0) {
-            message.loseName();
+            message.lostName = true;
         }
         if ((flags & NAMED) != 0) {
             UUID name = in.getUuid();
             boolean allowed = message.state.isDead()
-                    || (message.hasLostName() ? message.state == StoredState.LEASED : names.holder(name) == null);
+                    || (message.lostName ? message.state == StoredState.LEASED : names.holder(name) == null);
             if (!allowed) {
                 throw in.malformed("two messages with the same name");
             }
-            message.setName(name);
+            message.name = name;
         }
         if ((flags & FIRST_DELIVERY) != 0) {
-            message.setFirstDeliveredAt(in.getVarint(1, Long.MAX_VALUE, "time of the first delivery"));
+            message.firstDeliveredAtMillis = in.getVarint(1, Long.MAX_VALUE, "time of the first delivery");
         }
     }
 
@@ -152,7 +198,7 @@ final class TrackedMessagesCodec {
      */
     static TrackedMessages read(WireReader in, long queueUid, long endId, MessageBodies bodies, int level) {
         SecondaryBodies secondary = bodies.secondary;
-        TrackedMessages messages = new TrackedMessages();
+        TrackedMessages messages = new TrackedMessages(queueUid);
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
@@ -219,7 +265,7 @@ final class TrackedMessagesCodec {
                 message.consumer = consumers.get((int) in.getVarint(0, consumers.size() - 1L, "consumer"));
                 usedConsumers.add(message.consumer);
             }
-            readScheduling(in, flags, message, messages.names);
+            readScheduling(in, flags, message, messages.names());
             messages.add(message);
             previousId = id;
         }

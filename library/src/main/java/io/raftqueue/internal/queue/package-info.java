@@ -11,10 +11,12 @@
  * <li>{@code Queues}: applies a batch, command by command; {@code Session}: deduplicates batches.
  * <li>{@code QueueData}: one queue. Most messages are stored as a {@code MessageIdRange}, with totals per
  *     {@code BacklogBucket} in {@code Backlog} and expiry times in {@code ExpiryIndex}. Every other message has a
- *     {@code TrackedMessage} in {@code TrackedMessages}. {@code Counters} holds the cumulative counts.
- * <li>{@code DeliveryRules}: leases, acks, nacks, and the expiry of leases and delays; {@code Group}: delivers the
+ *     {@code TrackedMessage} in {@code TrackedMessages}, packed into a row of a {@code MessageTable}.
+ *     {@code Counters} holds the cumulative counts.
+ * <li>{@code DeliveryRules}: leases, acks, nacks, and the expiry of leases and delays; {@code Groups}: delivers the
  *     messages of a group one at a time.
- * <li>{@code PriorityIndex} and {@code NameIndex}: the messages with a priority or a name; {@code TokenBucket}: the rate
+ * <li>{@code NameIndex}: the messages with a name; {@code PurgedMessages}: finishes a large purge;
+ *     {@code TokenBucket}: the rate
  *     limit; {@code MoveDeadLetters}: dead-letter queues; {@code ConfigureRules}: settings and labels.
  * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, a retry id in
  *     {@code RecentSends}, or an ack); {@code AtomicSend}: checks and stores the messages of one command.
@@ -23,8 +25,10 @@
  * <li>{@code ReturnableIds}: which taken messages may be returned to the queue; {@code RecentTakes}: their delivery
  *     counts and expiry times.
  * <li>{@code MessageBodies}: the log locations of the bodies (payload and headers). The log frees bodies in order;
- *     {@code BodyQueue} tracks those released out of order, {@code MovedBodies} those that were rewritten.
- * <li>{@code StateSnapshot}: the snapshot format.
+ *     {@code BodyQueue} tracks those released out of order, {@code MovedBodies} those that were rewritten, as
+ *     chosen by {@code Cleaning}.
+ * <li>{@code StateSnapshot}: the snapshot format; {@code StateImage}: writes and hashes it on another thread. Whatever
+ *     grows with a backlog is in a {@link io.raftqueue.internal.packed.PackedTable}, which freezes in constant time.
  * </ul>
  *
  * <p>{@code .github/CONTRIBUTING.md} explains how to add a command or a setting.

@@ -60,7 +60,7 @@ final class Applier {
 
     /** Whether there are committed entries that can be applied now. */
     boolean hasBacklog() {
-        return !core.snapshots.encoding() && state.appliedIndex() < core.consensus.commitIndex();
+        return !core.images.exhaustHeap() && state.appliedIndex() < core.consensus.commitIndex();
     }
 
     /** Whether the state has reached a leader's commit index at least once since this member started. */

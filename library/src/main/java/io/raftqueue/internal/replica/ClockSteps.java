@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.consensus.Configuration;
 import io.raftqueue.internal.log.ClockCheckpoint;
+import io.raftqueue.internal.queue.RunningDelays;
 import io.raftqueue.internal.queue.ShortenDelays;
 import io.raftqueue.internal.text.TimeText;
 import java.util.ArrayDeque;
@@ -28,12 +29,14 @@ final class ClockSteps {
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** @param delays those that were running at the step */
-    private record Step(long millis, long at, List<ShortenDelays> delays) {}
+    private record Step(long millis, long at, List<RunningDelays> delays) {}
+
+    private record Shortening(RunningDelays delays, long millis) {}
 
     private final ReplicaCore core;
     private final OwnCommand shortening;
     private final Deque<Step> unconfirmed = new ArrayDeque<>();
-    private final Deque<ShortenDelays> confirmed = new ArrayDeque<>();
+    private final Deque<Shortening> confirmed = new ArrayDeque<>();
 
     /** Whether {@link #wallAhead} is known. */
     private boolean watching;
@@ -80,7 +83,7 @@ final class ClockSteps {
         long beyond = millis - behindMillis;
         behindMillis = Math.max(0, -beyond);
         if (beyond >= MIN_STEP_MILLIS) {
-            unconfirmed.add(new Step(beyond, now, core.state().shortenDelays(beyond)));
+            unconfirmed.add(new Step(beyond, now, core.state().runningDelays()));
         }
     }
 
@@ -100,7 +103,7 @@ final class ClockSteps {
         Step oldest = unconfirmed.peek();
         if (oldest != null && now - oldest.at >= LASTING_NANOS) {
             unconfirmed.remove();
-            oldest.delays.forEach(delays -> confirmed.add(delays.by(oldest.millis)));
+            oldest.delays.forEach(delays -> confirmed.add(new Shortening(delays, oldest.millis)));
             LOG.warn(
                     "the clock of {} moved ahead by {}, as when its machine has slept: the delays that were running end"
                             + " that much earlier; times to live, idempotency keys and leases do not",
@@ -108,8 +111,13 @@ final class ClockSteps {
                     TimeText.rounded(oldest.millis));
         }
         // A command is not repeated after a failure, because it may have been applied: a delay may end late, not early.
-        if (shortening.isDone() && !confirmed.isEmpty()) {
-            shortening.submit(confirmed.remove(), now);
+        while (shortening.isDone() && !confirmed.isEmpty()) {
+            ShortenDelays next = confirmed.element().delays.next(core.state(), confirmed.element().millis);
+            if (next == null) {
+                confirmed.remove();
+            } else {
+                shortening.submit(next, now);
+            }
         }
     }
 }

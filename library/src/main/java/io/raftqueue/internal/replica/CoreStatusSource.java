@@ -129,7 +129,7 @@ final class CoreStatusSource implements StatusSource {
 
     @Override
     public void hashInBackground(BiConsumer<Long, @Nullable Throwable> done) {
-        core.snapshots.read(QueueState::hash, done);
+        core.images.hash(done);
     }
 
     @Override

@@ -1,21 +1,11 @@
 package io.raftqueue.internal.replica;
 
-import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand.PassTime;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewrite;
-import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.MessageCodec;
-import io.raftqueue.internal.queue.QueueState.PinningBodies;
-import io.raftqueue.internal.queue.StoredMessage;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Expires leases and delays on time. They expire with the first log entry after their deadline; if there is no such
- * entry, the leader appends one. The leader also rewrites a few old messages when they prevent the log from deleting
- * many settled ones, because the log frees space only in order.
+ * entry, the leader appends one. It also runs the leader's other maintenance of messages.
  *
  * <p>Owned by the Raft thread.
  */
@@ -29,30 +19,19 @@ final class DueDeliveries {
      */
     private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long REWRITE_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    /** How many bytes of settled messages, over all queues, older messages may pin on disk. At most one segment. */
-    private static final long MAX_GARBAGE_BYTES = 16 << 20;
-
-    /** The same limit when the disk is nearly full. */
-    private static final long MAX_GARBAGE_BYTES_WHEN_FULL = 1 << 20;
-
-    private static final int MAX_REWRITE_MESSAGES = 1_000;
-    private static final long MAX_REWRITE_BYTES = 1 << 20;
-
     private final ReplicaCore core;
     private final OwnCommand expiring;
-    private final OwnCommand rewriting;
+    private final LogCleaner cleaner;
     private final DeadLetterMover deadLetters;
     private long expiredAt;
-    private long rewroteAt;
+
     private long movedTo = -1;
     private long movedAt;
 
     DueDeliveries(ReplicaCore core) {
         this.core = core;
         this.expiring = new OwnCommand(core);
-        this.rewriting = new OwnCommand(core);
+        this.cleaner = new LogCleaner(core);
         this.deadLetters = new DeadLetterMover(core);
     }
 
@@ -83,31 +62,6 @@ final class DueDeliveries {
             }
         }
         deadLetters.tick(now);
-        if (rewriting.isDone() && now - rewroteAt >= REWRITE_NANOS) {
-            rewroteAt = now;
-            long limit = core.disk.stats().belowWatermark() ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
-            PinningBodies old = core.state()
-                    .findPinningBodies(Math.min(limit, core.log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
-            if (old != null && !old.bodies().isEmpty()) {
-                rewriting.prepareAndSubmit(() -> read(old));
-            }
-        }
-    }
-
-    private @Nullable Command read(PinningBodies old) {
-        List<Rewritten> rewritten = new ArrayList<>();
-        long bytes = 0;
-        for (StoredMessage message : old.bodies()) {
-            byte[] body = core.log.body(message.bodyQueue(), message.body());
-            if (body != null) { // else it was removed meanwhile
-                rewritten.add(
-                        new Rewritten(message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
-                bytes += body.length;
-            }
-            if (bytes >= MAX_REWRITE_BYTES) {
-                break;
-            }
-        }
-        return rewritten.isEmpty() ? null : new Rewrite(old.queue(), old.queueUid(), rewritten);
+        cleaner.tick(now);
     }
 }

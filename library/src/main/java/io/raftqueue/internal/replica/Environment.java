@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  * @param completions completes callers' futures, in order
  * @param background runs disk work off the Raft thread, one task at a time, in order
  * @param fsyncs calls fsync on the log, and never waits for other disk work
- * @param encodings encodes the state, and never waits for the disk
+ * @param encodings hashes the state, and never waits for the disk
  * @param raftThread schedules a task on the Raft thread
  * @param nanoTime this machine's monotonic clock
  * @param wallMillis this machine's wall clock, in milliseconds

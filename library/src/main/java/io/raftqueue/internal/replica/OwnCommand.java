@@ -26,6 +26,10 @@ final class OwnCommand {
         return latest.isDone();
     }
 
+    boolean hasFailed() {
+        return latest.isCompletedExceptionally();
+    }
+
     void submit(Command command, long now) {
         latest = new CompletableFuture<>();
         submit(command, latest, now);

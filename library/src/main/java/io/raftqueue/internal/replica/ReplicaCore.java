@@ -62,6 +62,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
     final SegmentedLog log;
     final StallDetector stalls;
     final HeapCapacity heap;
+    final StateImages images = new StateImages(this);
     final OpenCalls calls;
     final ClientSession session;
     final LinearizableReads reads;

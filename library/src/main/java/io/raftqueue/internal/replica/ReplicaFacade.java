@@ -142,7 +142,7 @@ public final class ReplicaFacade {
     }
 
     public EncodedState encodeState() {
-        return EncodedState.of(core.state().snapshot());
+        return EncodedState.producedBy(core.state().freeze()::writeTo);
     }
 
     public Messages messages(String queue, Set<StoredState> states, long fromId, int limit) {

@@ -8,12 +8,10 @@ import io.raftqueue.internal.log.NoSpaceException;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.SnapshotDraft;
 import io.raftqueue.internal.log.StoredSnapshot;
-import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.StateImage;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,9 +19,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides when to write a snapshot and when to reclaim log space. A snapshot holds ranges, not bodies, so its cost does
- * not grow with the backlog. It does grow with the tracked messages (leased, delayed, dead): a million take a third of
- * a second to encode, so another thread encodes the state. Nothing is applied meanwhile, which keeps the state stable
- * without a copy. The Raft thread continues to replicate, commit and send heartbeats; only this member's callers wait.
+ * not grow with a plain backlog. It does grow with the tracked messages (leased, delayed, dead) and keys. So another thread
+ * writes it from an image while entries are applied, and a large one is written only when it pays: when it frees several
+ * times its own size, or replaying the log would take longer than loading it.
  */
 final class SnapshotSchedule {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSchedule.class);
@@ -31,6 +29,16 @@ final class SnapshotSchedule {
     private static final long EVERY_ENTRIES = 50_000;
 
     private static final long EVERY_BYTES = 64L << 20;
+
+    /** Loading this many bytes of a snapshot takes about as long as replaying an entry. */
+    private static final long BYTES_PER_REPLAYED_ENTRY = 200;
+
+    /** How many times its own size of log a large snapshot must replace. */
+    private static final long MIN_GAIN = 3;
+
+    /** Limits the snapshots that only free the space of drained queues to 2 MB a second, unless space is scarce. */
+    private static final long REST_NANOS_PER_BYTE = 500;
+
     private static final long RECLAIM_NANOS = TimeUnit.SECONDS.toNanos(3);
     /** The interval when disk space is scarce. */
     private static final long RECLAIM_SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -39,11 +47,8 @@ final class SnapshotSchedule {
     private final SegmentedLog log;
     private final LaggingMembers lagging = new LaggingMembers();
     final UnreadTakes unread = new UnreadTakes();
-    private boolean publishing;
-    /** The snapshot whose state is being encoded, or null. */
-    private @Nullable CompletableFuture<Void> encoding;
-    /** How many other threads read the state now. */
-    private int readers;
+    /** The number of snapshots that are being written. */
+    private int publishing;
     /** Completes when the newest snapshot is written. */
     private volatile CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
 
@@ -53,6 +58,7 @@ final class SnapshotSchedule {
 
     private long checkedAt;
     private long reclaimedAt;
+    private long publishedAt;
     private long lastIndex;
     private long bytes;
 
@@ -66,7 +72,10 @@ final class SnapshotSchedule {
     void applied(long addedBytes) {
         bytes += addedBytes;
         long index = core.state().appliedIndex();
-        if (!publishing && (index - lastIndex >= EVERY_ENTRIES || bytes >= EVERY_BYTES)) {
+        long size = log.snapshotStateBytes();
+        boolean due = index - lastIndex >= Math.max(EVERY_ENTRIES, size / BYTES_PER_REPLAYED_ENTRY)
+                || bytes >= Math.max(EVERY_BYTES, size * MIN_GAIN);
+        if (due && publishing == 0) {
             var unused = publish();
         }
     }
@@ -77,65 +86,28 @@ final class SnapshotSchedule {
         return done == null ? CompletableFuture.completedFuture(null) : done;
     }
 
-    /** Whether another thread reads the state, so that nothing may be applied. */
-    boolean encoding() {
-        return readers > 0;
-    }
-
-    /**
-     * Runs {@code reader} on the current state on another thread, and passes its result to {@code callback} on the raft
-     * thread.
-     */
-    <T> void read(Function<QueueState, T> reader, BiConsumer<T, Throwable> callback) {
-        QueueState state = core.state();
-        readers++;
-        var unused = CompletableFuture.supplyAsync(() -> reader.apply(state), core.env.encodings())
-                .whenComplete((result, failure) -> core.env.raftThread().accept(() -> {
-                    readers--;
-                    callback.accept(result, failure);
-                }));
-    }
-
     private @Nullable CompletableFuture<Void> publish() {
-        if (encoding != null) {
-            return encoding;
-        }
-        CompletableFuture<Void> done = new CompletableFuture<>();
         long index = core.state().appliedIndex();
         if (index == 0 || index <= log.snapshotIndex()) {
             return null;
+        } else if (publishing > 0 && index == lastIndex) {
+            return latest;
         }
+        CompletableFuture<Void> done = new CompletableFuture<>();
         SnapshotPoint point = core.consensus.snapshotPoint(index);
-        QueueState state = core.state();
-        publishing = true;
-        encoding = done;
-        latest = done;
-        lastIndex = index;
-        bytes = 0;
-        read(QueueState::snapshot, (encoded, failure) -> {
-            encoding = null;
-            if (failure != null) {
-                done.completeExceptionally(failure);
-                throw new IllegalStateException("cannot encode the state at index " + index, failure);
-            }
-            if (core.state() == state) {
-                write(point, encoded, done);
-            } else { // a newer snapshot came from the leader and is on disk
-                publishing = false;
-                done.complete(null);
-            }
-        });
-        return done;
-    }
-
-    /** Nothing was applied since the state was encoded, so the log's message index is consistent with it. */
-    private void write(SnapshotPoint point, byte[] state, CompletableFuture<Void> done) {
+        StateImage image = core.images.open();
+        // Drafted at the same index, so the log's message index is consistent with the image.
         SnapshotDraft draft = log.draftSnapshot(new StoredSnapshot(
                 point.index(),
                 point.term(),
                 point.time(),
-                EncodedState.of(state),
+                EncodedState.producedBy(image::writeTo),
                 InternalEntryCodec.encode(point.configuration())));
+        publishing++;
+        latest = done;
+        lastIndex = index;
+        publishedAt = core.now();
+        bytes = 0;
         core.env.background().execute(() -> {
             try {
                 log.publish(draft);
@@ -152,9 +124,13 @@ final class SnapshotSchedule {
                 done.completeExceptionally(e);
                 throw e;
             } finally {
-                core.env.raftThread().accept(() -> publishing = false);
+                core.env.raftThread().accept(() -> {
+                    publishing--;
+                    core.images.close();
+                });
             }
         });
+        return done;
     }
 
     void tick(long now) {
@@ -166,11 +142,12 @@ final class SnapshotSchedule {
         long held = lagging.minReplicatedIndex(core, now);
         log.retainFrom(held);
         // A lagging member may still need the messages that it took, so space is freed sooner only if there is none.
-        boolean soon = scarce && !publishing && held >= log.snapshotIndex();
+        boolean soon = scarce && publishing == 0 && held >= log.snapshotIndex();
         if (soon) {
             reclaim(now);
         }
-        if (!publishing && log.snapshotWouldFreeSpace()) {
+        boolean rested = scarce || now - publishedAt >= log.snapshotStateBytes() * REST_NANOS_PER_BYTE;
+        if (publishing == 0 && rested && log.snapshotWouldFreeSpace()) {
             var unused = publish(); // frees the space of a drained queue, though little was written
         }
         if (!soon && now - reclaimedAt >= RECLAIM_NANOS) {

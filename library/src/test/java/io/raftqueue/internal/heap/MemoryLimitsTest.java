@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryLimitsTest {
     /** Every other limit counts as outside the budget, so that a new one cannot be forgotten here. */
     private static final Set<String> WITHIN_BUDGET = Set.of(
-            "stateInShortHeap", "stateForSends", "stateForLeases", "deadLetters", "fetchedMessages", "httpBodies");
+            "stateInShortHeap", "stateForSends", "stateForLeases", "stateWithReserve", "fetchedMessages", "httpBodies");
 
     private static Map<String, Long> all(MemoryLimits limits) throws ReflectiveOperationException {
         Map<String, Long> all = new TreeMap<>();

@@ -194,7 +194,7 @@ class RestartAfterEveryCommandTest {
                 case 3 ->
                     random.nextBoolean()
                             ? new DeliveryCommand.PassTime(queue)
-                            : new ShortenDelays(queue, 1_000, anyId(queue), Long.MAX_VALUE);
+                            : new ShortenDelays(queue, 1_000, 0, anyId(queue), Long.MAX_VALUE);
                 case 4 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(4));
                 case 5, 6 -> new DeliveryCommand.Delete(queue, anyId(queue));
                 case 7 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 2_000);

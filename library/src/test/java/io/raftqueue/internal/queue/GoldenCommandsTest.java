@@ -177,7 +177,7 @@ class GoldenCommandsTest {
     void level8CommandsKeepTheirBytes() {
         assertPinned(
                 "/golden/commands-v8.txt",
-                Map.of("shorten-delays", batch(8, new ShortenDelays("orders", 60_000, 300, 77))));
+                Map.of("shorten-delays", batch(8, new ShortenDelays("orders", 60_000, 5, 300, 77))));
     }
 
     private static Map<String, Command> level7Sends() {

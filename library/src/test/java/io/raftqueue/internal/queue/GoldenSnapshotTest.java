@@ -250,6 +250,20 @@ class GoldenSnapshotTest {
         assertThat(three.level()).isEqualTo(CommandCodec.LEVEL);
     }
 
+    /** The purge was applied by rules that release one body or run at a time. */
+    @Test
+    void level8HasUnfinishedPurges() {
+        QueueState state = new QueueState(
+                1_000,
+                level -> RuleVariants.with(Rules.of(level), Map.of("limits", new Rules.Limits(1, 1, 1, 1, 1, 1))));
+        var plain = new SendingCommand.OutgoingMessage(message(5, 3_000), -1, -1);
+        var delayed = new SendingCommand.OutgoingMessage(message(5, 3_000), 9_000, -1);
+        apply(state, 8, 3, new SendingCommand.SendEach("q", List.of(plain, delayed, plain, delayed, plain)));
+        apply(state, 8, 4, new Command.Purge("q"));
+
+        assertPinned("v8", "purge", state);
+    }
+
     private static QueueState restore(String version, String name) {
         return QueueState.restore(new GoldenBytes("/golden/snapshots-" + version + ".txt").bytes(name));
     }

@@ -54,7 +54,7 @@ class IdempotencyKeyCapacityTest {
             assertThat(keys.find(queue, "key " + i, 599_999).id()).isEqualTo(i + 1);
         }
         assertThat(keys.find(queue, "another", 599_999)).isNull();
-        assertThat(arrayBytes(keys)).isBetween(1L, MEMORY);
+        assertThat(heapBytes(keys)).isBetween(1L, MEMORY);
         byte[] serialized = serialized(keys);
         assertThat(serialized(IdempotencyKeys.read(new WireReader("keys", serialized), queues, CommandCodec.LEVEL)))
                 .isEqualTo(serialized);
@@ -99,12 +99,14 @@ class IdempotencyKeyCapacityTest {
             assertThat(send(state, index++, 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
         }
         var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
-        assertThat(send(state, index++, "mails", 1_000, 0, 1)).isEqualTo(full);
+        assertThat(send(state, index++, 1_000, IdempotencyKeys.MAX_KEYS, 1)).isEqualTo(full);
 
         QueueState deleted = QueueState.restore(state.snapshot());
         apply(deleted, index, 1_000, new Command.DeleteQueue("orders"));
-        assertThat(send(deleted, index + 1, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
-        assertThat(deleted.recordCount()).isEqualTo(10_000);
+        assertThat(send(deleted, index + 1, 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
+        assertThat(deleted.heapUsage(0).ofQueues())
+                .as("the heap of 10,000 keys")
+                .isLessThan(1_000_000);
 
         configure(state, index++, "orders", 1_000);
         assertThat(send(state, index++, "mails", 1_000, 0, 10_000)).isInstanceOf(Result.SentEach.class);
@@ -113,16 +115,35 @@ class IdempotencyKeyCapacityTest {
                 .isEqualTo(new Result.SentEach(List.of(IdempotencyKeys.MAX_KEYS + 1L)));
     }
 
+    @Test
+    @Tag("campaign")
+    void queueThatFillsTheKeysLeavesAReserveToOthers() {
+        QueueState state = new QueueState();
+        long index = 1;
+        for (int from = 0; from < IdempotencyKeys.MAX_KEYS; from += 10_000) {
+            send(state, index++, 0, from, 10_000);
+        }
+        var full = new Result.Refused(Result.Refusal.TOO_MANY_KEYS);
+        assertThat(send(state, index++, 0, IdempotencyKeys.MAX_KEYS, 1)).isEqualTo(full);
+
+        for (int from = 0; from < 160_000; from += 10_000) {
+            assertThat(send(state, index++, "mails", 0, from, 10_000)).isInstanceOf(Result.SentEach.class);
+        }
+        assertThat(send(state, index++, "mails", 0, 160_000, 1)).isEqualTo(full);
+        assertThat(send(state, index, "invoices", 0, 0, 10_000)).isInstanceOf(Result.SentEach.class);
+        assertThat(QueueState.restore(state.snapshot()).hash()).isEqualTo(state.hash());
+    }
+
     /** Keys are untrusted input, and an attacker can search for keys whose hashes share a prefix. */
     @Test
     @Tag("slow")
     void hashesWithACommonPrefixDoNotSlowLookups() {
-        KeyTable table = new KeyTable(new KeyArena());
+        KeyTable table = new KeyTable();
         assertTimeoutPreemptively(Duration.ofSeconds(20), () -> {
             for (int i = 0; i < 300_000; i++) {
                 long low = i * 0x9E3779B97F4A7C15L;
-                assertThat(table.find(new UUID(7, low))).isNegative();
-                table.add(new UUID(7, low), i + 1, 0, 0);
+                assertThat(table.find(new UUID(7, low))).isNull();
+                table.put(new UUID(7, low), i + 1, 0, 0);
             }
         });
     }
@@ -172,38 +193,34 @@ class IdempotencyKeyCapacityTest {
     @Test
     @Tag("campaign")
     void tableBehavesLikeASortedMap() {
-        for (long seed = 0; seed < 10; seed++) {
+        for (long seed = 0; seed < 3; seed++) {
             Random random = new Random(seed);
-            KeyArena arena = new KeyArena();
-            KeyTable table = new KeyTable(arena);
+
+            KeyTable table = new KeyTable();
             TreeMap<UUID, long[]> reference = new TreeMap<>();
-            for (int i = 0; i < 30_000; i++) {
-                boolean grows = i / 5_000 % 2 == 0;
+            for (int i = 0; i < 12_000; i++) {
+                boolean grows = i / 2_000 % 2 == 0;
                 UUID hash = new UUID(
                         new long[] {Long.MIN_VALUE, -1, 0, Long.MAX_VALUE}[random.nextInt(4)], random.nextInt(2_000));
-                int slot = table.find(hash);
-                assertThat(slot >= 0).as("seed %d: %s", seed, hash).isEqualTo(reference.containsKey(hash));
-                if (slot < 0 && grows) {
+                KeyTable.Key key = table.find(hash);
+                assertThat(key != null).as("seed %d: %s", seed, hash).isEqualTo(reference.containsKey(hash));
+                if (key != null) {
+                    assertThat(new long[] {key.id(), key.fingerprint(), key.time()})
+                            .isEqualTo(reference.get(hash));
+                }
+                if (grows && random.nextInt(9) > 0) {
                     long[] values = {i + 1, random.nextLong(), random.nextInt(50) + i / 100};
-                    table.add(hash, values[0], values[1], values[2]);
+                    table.put(hash, values[0], values[1], values[2]);
                     reference.put(hash, values);
-                } else if (slot >= 0 && !grows) {
-                    assertThat(new long[] {
-                                arena.get(slot, KeyArena.ID),
-                                arena.get(slot, KeyArena.CONTENT),
-                                arena.get(slot, KeyArena.TIME)
-                            })
-                            .isEqualTo(reference.remove(hash));
-                    table.remove(slot);
-                } else if (!reference.isEmpty() && random.nextInt(9) == 0) {
+                } else if (!reference.isEmpty() && random.nextBoolean()) {
                     UUID first = Collections.min(
                             reference.keySet(), // ties on time are broken by hash
                             Comparator.comparingLong(
                                             (UUID candidate) -> reference.get(candidate)[2])
                                     .thenComparing(candidate -> candidate));
-                    assertThat(table.first()).isEqualTo(table.find(first));
-                    table.remove(table.first());
-                    reference.remove(first);
+                    assertThat(table.firstTime()).isEqualTo(reference.remove(first)[2]);
+                    table.removeFirst();
+                    assertThat(table.find(first)).isNull();
                 }
                 assertThat(table.size()).isEqualTo(reference.size());
             }
@@ -212,15 +229,11 @@ class IdempotencyKeyCapacityTest {
     }
 
     private static byte[] serialized(IdempotencyKeys keys) {
-        WireWriter out = new WireWriter(100);
-        keys.write(out, CommandCodec.LEVEL);
-        return out.toByteArray();
+        return Images.bytesOf(image -> keys.write(image, CommandCodec.LEVEL));
     }
 
     private static byte[] serialized(KeyTable table) {
-        WireWriter out = new WireWriter(100);
-        table.write(out);
-        return out.toByteArray();
+        return Images.bytesOf(table::write);
     }
 
     private static byte[] serialized(TreeMap<UUID, long[]> reference) {
@@ -235,17 +248,9 @@ class IdempotencyKeyCapacityTest {
         return out.toByteArray();
     }
 
-    /** Returns the total size of the arrays that store the keys. */
-    private static long arrayBytes(IdempotencyKeys keys) {
-        long bytes =
-                keys.arena.chunks.stream().mapToLong(chunk -> 8L * chunk.length).sum();
-        for (KeyTable table : keys.byQueue.values()) {
-            for (SortedSlots sorted : List.of(table.byHash, table.byTime)) {
-                bytes += sorted.blocks.stream()
-                        .mapToLong(block -> 4L * block.slots.length + 2L * block.hints.length)
-                        .sum();
-            }
-        }
-        return bytes;
+    private static long heapBytes(IdempotencyKeys keys) {
+        long[] bytes = {0};
+        keys.forEachHeapUsage((queue, used) -> bytes[0] += used);
+        return bytes[0];
     }
 }

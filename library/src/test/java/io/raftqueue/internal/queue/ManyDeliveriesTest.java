@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ManyDeliveriesTest {
     private final QueueState state = new QueueState();
     private long time;
+    private int level = CommandCodec.LEVEL;
 
     /** The serial of the last batch, for tests that do not number their own. */
     private int serial;
@@ -137,7 +138,8 @@ class ManyDeliveriesTest {
 
     /** Each expiry takes a microsecond or two, and delays heartbeats meanwhile. */
     @Test
-    void oneEntryExpiresAtMostTenThousandDelaysAcrossQueues() {
+    void oneEntryOfLevel7ExpiresAtMostTenThousandDelaysAcrossQueues() {
+        level = CommandCodec.LEVEL_7;
         MessageBody body = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
         for (int queue = 1; queue <= 3; queue++) {
             var delayed = Collections.nCopies(8_000, new SendingCommand.OutgoingMessage(body, 1_000, -1));
@@ -151,6 +153,9 @@ class ManyDeliveriesTest {
                             .mapToLong(ReplicatedQueueStats::depth)
                             .sum())
                     .isEqualTo(Math.min(24_000, 10_000 * entry));
+            assertThat(state.stats("q1").depth())
+                    .as("in the order of their names")
+                    .isEqualTo(8_000);
         }
         assertThat(state.findDueQueue(time)).isNull();
     }
@@ -418,29 +423,8 @@ class ManyDeliveriesTest {
                 new DeliveryCommand.Nack("orders", leased.queueUid(), all, DeliveryCommand.NackType.RETRY, -1, null));
     }
 
-    @Test
-    void deadLetterLookupDoesNotScanOtherMessages() {
-        TrackedMessages tracked = new TrackedMessages();
-        for (int id = 1; id <= 1_000; id++) {
-            TrackedMessage message = new TrackedMessage(id, 1, id, 10, 0);
-            tracked.add(message);
-            if (id % 100 == 0) {
-                tracked.setState(message, StoredState.FAILED, 0);
-            }
-        }
-        assertThat(tracked.from(300, StoredState.DEAD))
-                .extracting(message -> message.id)
-                .hasSize(8);
-        assertThat(tracked.from(300, Set.of(StoredState.EXPIRED))).hasSize(8);
-        assertThat(tracked.from(300, Set.of(StoredState.READY, StoredState.FAILED)))
-                .hasSize(701);
-        tracked.setState(Objects.requireNonNull(tracked.find(500)), StoredState.READY, 0);
-        tracked.remove(Objects.requireNonNull(tracked.find(600)));
-        assertThat(tracked.from(300, StoredState.DEAD)).hasSize(6);
-    }
-
     private Result apply(int serial, Command command) {
-        var batch = new CommandBatch(new UUID(1, 1), 1, serial, List.of(command));
+        var batch = new CommandBatch(level, new UUID(1, 1), 1, serial, List.of(command));
         return ((Outcome.Applied) state.apply(serial, time, batch, Changes.NONE))
                 .results()
                 .get(0);

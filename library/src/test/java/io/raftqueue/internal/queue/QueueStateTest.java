@@ -265,7 +265,9 @@ class QueueStateTest {
         apply(5, new DeliveryCommand.Rewrite("orders", pinning.queueUid(), List.of(rewrittenBody)), changes);
 
         assertThat(removed).containsExactly(501L);
-        assertThat(state.trackedCount()).as("it takes no heap").isZero();
+        assertThat(state.stats("orders").deliveries().headTracked())
+                .as("it takes no heap")
+                .isFalse();
         assertThat(state.findPinningBodies(10_000, 10)).isNull();
         assertThat(((Result.Taken) apply(6, new Command.Take("orders", 1), changes)).firstId())
                 .isEqualTo(1);

@@ -687,6 +687,7 @@ final class ReferenceModel {
         } else if (command instanceof ShortenDelays shorten) {
             for (Message message : queue.messages.values()) {
                 if (message.state == StoredState.DELAYED
+                        && message.id >= shorten.fromId()
                         && message.id < shorten.belowId()
                         && message.entry < shorten.belowEntry()) {
                     message.until -= shorten.millis();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.fail;
 
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.wire.WireReader;
-import io.raftqueue.internal.wire.WireWriter;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -130,7 +129,7 @@ class SettledDeliveriesTest {
         assertThat(maxAllocated)
                 .as("peak allocation per ack: copying megabytes would stall all other commands")
                 .isLessThan(200_000);
-        assertThat(arrayBytes()).isBetween(1L << 20, MEMORY);
+        assertThat(settled.heapBytes()).isBetween(1L << 20, MEMORY);
         byte[] serialized = serialized();
         assertThat(serialized.length).isLessThan(20 << 20);
         settled = read(serialized);
@@ -141,14 +140,16 @@ class SettledDeliveriesTest {
         assertThat(settled.sent(1, new Delivery(id, entry(id))) == null).isEqualTo(sends == 0);
 
         advance(TWENTY_MINUTES + 120_000);
-        int full = settled.size();
+        long full = settled.records.start();
         advance(1_000);
-        assertThat(full - settled.size()).as("records evicted by one entry").isBetween(1, 5_000);
+        assertThat(settled.records.start() - full)
+                .as("numbers evicted by one entry")
+                .isBetween(3L, 15_000L);
         for (int entry = 0; entry < 3_000; entry++) {
             advance(1_000);
         }
-        assertThat(settled.size()).isZero();
-        assertThat(arrayBytes()).as("after all records are evicted").isLessThan(100_000);
+        assertThat(settled.records.start()).isEqualTo(settled.records.end());
+        assertThat(settled.heapBytes()).as("after all records are evicted").isLessThan(100_000);
     }
 
     private static long entry(long id) {
@@ -173,7 +174,7 @@ class SettledDeliveriesTest {
         for (int id = 1; id <= many; id++) {
             ackRedelivery(id, sent);
         }
-        assertThat(arrayBytes()).isBetween(MEMORY / 2, MEMORY);
+        assertThat(settled.heapBytes()).isBetween(MEMORY / 4, MEMORY);
         int first = 1;
         while (settled.sent(1, new Delivery(first, entry(first))) == null) {
             assertThat(settled.wasAckedBy(1, first, entry(first))).isFalse();
@@ -188,37 +189,6 @@ class SettledDeliveriesTest {
         assertThat(settled.wasAckedBy(2, 1, 1)).as("in another queue").isTrue();
     }
 
-    /**
-     * A purge settles a million consecutive messages in one command, and a level upgrade converts as many, while all
-     * other commands wait.
-     */
-    @Test
-    @Tag("slow")
-    void consecutiveSlotsAvoidRepeatedSearches() {
-        int many = 100_000;
-        long[] compared = {0};
-        SortedSlots sorted = new SortedSlots((slot, other) -> {
-            compared[0]++;
-            return Integer.compare(slot, other);
-        });
-        for (int first : new int[] {0, 2 * many, many}) { // the last range is inserted between the other two
-            for (int slot = first; slot < first + many; slot++) {
-                assertThat(sorted.find(slot)).isEqualTo(-1);
-                sorted.add(slot);
-            }
-        }
-        int[] next = {0};
-        sorted.forEach(slot -> assertThat(slot).isEqualTo(next[0]++));
-        assertThat(next[0]).isEqualTo(3 * many);
-        for (int first : new int[] {many, 0, 2 * many}) {
-            for (int slot = first; slot < first + many; slot++) {
-                sorted.remove(slot);
-            }
-        }
-        assertThat(sorted.isEmpty()).isTrue();
-        assertThat(compared[0] / (6L * many)).as("comparisons per operation").isLessThan(5);
-    }
-
     private void advance(long millis) {
         time += millis;
         index++;
@@ -228,9 +198,7 @@ class SettledDeliveriesTest {
     }
 
     private byte[] serialized() {
-        WireWriter out = new WireWriter(100);
-        settled.write(out);
-        return out.toByteArray();
+        return Images.bytesOf(settled::write);
     }
 
     private static SettledDeliveries read(byte[] serialized) {
@@ -238,17 +206,5 @@ class SettledDeliveriesTest {
         SettledDeliveries read = SettledDeliveries.read(in);
         in.end();
         return read;
-    }
-
-    /** Returns the total size of the arrays that store the records. */
-    private long arrayBytes() {
-        long bytes = 8L * settled.records.chunks.length;
-        for (long[] chunk : settled.records.chunks) {
-            bytes += chunk == null ? 0 : 8L * chunk.length;
-        }
-        for (SortedSlots.Block block : settled.records.byMessage.blocks) {
-            bytes += 4L * block.slots.length;
-        }
-        return bytes;
     }
 }

@@ -23,7 +23,7 @@ public final class StateFuzzTargets {
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
-                    byte[] written = StateSnapshot.write(StateSnapshot.read(bytes, Rules::of));
+                    byte[] written = QueueState.restore(bytes).snapshot();
                     return InterimLevels.isInterim(bytes[0]) ? bytes : written; // interim levels are no longer written
                 },
                 MalformedBytesException.class);

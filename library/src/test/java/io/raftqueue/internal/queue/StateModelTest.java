@@ -142,21 +142,12 @@ class StateModelTest {
         @Override
         public Rules apply(int level) {
             Rules defaults = Rules.of(level);
-            return new Rules(
-                    defaults.groups(),
-                    defaults.purgesTakenMessages(),
-                    defaults.checksTimes(),
-                    defaults.usesRuns() && usesRuns,
-                    defaults.rewritesInPlace(),
-                    defaults.sharesBucketBudget(),
-                    defaults.keysStayExpired() && keysStayExpired,
-                    defaults.reportsRefusedPosition(),
-                    defaults.fingerprintsTraceHeaders(),
-                    defaults.recordsFailures(),
-                    defaults.findsQuotedKeys(),
-                    defaults.hasPrioritiesAndNames(),
-                    defaults.recordsCreation(),
-                    new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3));
+            return RuleVariants.with(
+                    defaults,
+                    Map.of(
+                            "usesRuns", defaults.usesRuns() && usesRuns,
+                            "keysStayExpired", defaults.keysStayExpired() && keysStayExpired,
+                            "limits", new Rules.Limits(2, 0, 2, taken == 3 ? 5_000 : 0, taken, 3)));
         }
     }
 
@@ -346,6 +337,9 @@ class StateModelTest {
             model.queues.forEach((name, queue) ->
                     assertThat(statsByQueue.get(name)).isEqualTo(expectedStats(name, queue, tokens(name))));
             model.queues.forEach(this::compare);
+            if (state.nextDue() == 0) {
+                return; // a purge has not released all bodies yet
+            }
             Map<Long, Long> first = new HashMap<>();
             bodies.keySet().forEach(body -> first.merge(body.get(0), body.get(1), Math::min));
             assertThat(liveBodies())
@@ -564,7 +558,7 @@ class StateModelTest {
                 case 29 ->
                     jobs || index % 2 == 0
                             ? new DeliveryCommand.PassTime(queue)
-                            : new ShortenDelays(queue, index % 100, index / 3, Math.max(0, index - 10));
+                            : new ShortenDelays(queue, index % 100, index % 7, index / 3, Math.max(0, index - 10));
                 case 39 -> new DeliveryCommand.MakeReady(queue, anyId(queue));
                 case 49 -> new DeliveryCommand.RequeueEdited(queue, anyDeadId(queue), message());
                 case 30, 31, 32, 33 -> new Command.SendAll(queue, List.of(message(), message(), message()));

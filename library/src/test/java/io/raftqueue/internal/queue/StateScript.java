@@ -221,7 +221,7 @@ final class StateScript implements Changes {
             case "purgedead" -> new DeliveryCommand.PurgeDead(queue);
             case "shorten" ->
                 new ShortenDelays(
-                        queue, 1_000 * Long.parseLong(words[2]), Long.parseLong(words[3]), Long.parseLong(words[4]));
+                        queue, 1_000 * Long.parseLong(words[2]), 0, Long.parseLong(words[3]), Long.parseLong(words[4]));
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "client" ->
                 new ClientCommand(

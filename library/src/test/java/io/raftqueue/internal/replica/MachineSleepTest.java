@@ -125,4 +125,16 @@ class MachineSleepTest {
 
         assertThat(take("jobs")).isZero();
     }
+
+    @Test
+    void retryFallsDueBesideAnOlderLease() {
+        send("jobs", -1, -1);
+        send("jobs", -1, -1);
+        assertThat(lease(300_000).count()).isEqualTo(1);
+        retryInAnHour(lease(300_000));
+
+        stepClock(8 * HOUR, 12);
+
+        assertThat(take("jobs")).isEqualTo(1);
+    }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.log.disk.SimulatedDisk;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.MessageBody;
-import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.replica.status.PublishedStatus;
 import java.util.Collections;
@@ -16,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** An operator requests two snapshots while the disk thread is busy with a long task. */
+/** Snapshots, hashes and rewrites while the threads that do them are busy or fail. */
 @Tag("deterministic")
 class SnapshotsOnBusyDiskTest {
     private final NodeScenario scenario = new NodeScenario(1);
@@ -28,32 +27,19 @@ class SnapshotsOnBusyDiskTest {
         }
     }
 
-    private static CompletableFuture<Void> encodedSnapshot(SimulatedMember node) {
-        CompletableFuture<Void> written = node.core.snapshots.take();
-        node.encodings.remove().run();
-        node.raftTasks.removeLast().run();
-        return written;
-    }
-
-    /** Local callers wait for their results, but peers that need this member's vote and replica do not. */
     @Test
-    void memberCommitsButDoesNotApplyWhileEncoding() {
+    void memberAppliesWhileItsSnapshotIsWritten() {
         SimulatedMember node = scenario.leader();
         send(node, "default", 3);
         CompletableFuture<Void> written = node.core.snapshots.take();
-        Runnable encoding = node.encodings.remove();
+        Runnable writing = node.diskTasks.removeLast();
         long applied = node.core.state().appliedIndex();
 
-        CompletableFuture<Result> late = scenario.send(node, 8, 10);
-        scenario.advance(1);
+        scenario.awaitResult(scenario.send(node, 8, 10));
 
-        assertThat(node.core.consensus.commitIndex()).isGreaterThan(applied);
-        assertThat(node.core.state().appliedIndex()).isEqualTo(applied);
-        assertThat(late).isNotDone();
-
-        encoding.run();
-        scenario.awaitResult(late);
-        scenario.within(10, written::isDone);
+        assertThat(written).isNotDone();
+        writing.run();
+        assertThat(written).isCompleted();
         assertThat(node.core.log.snapshotIndex()).isEqualTo(applied);
 
         node.crash(false);
@@ -69,7 +55,7 @@ class SnapshotsOnBusyDiskTest {
         MessageBody body = new MessageBody(new byte[1], "application/octet-stream", Map.of(), 0, null);
         var delayed = new SendingCommand.OutgoingMessage(body, 1_000_000, -1);
         scenario.awaitResult(scenario.submit(
-                node, new SendingCommand.SendEach("default", Collections.nCopies(20_001, delayed)), 20));
+                node, new SendingCommand.SendEach("default", Collections.nCopies(50_000, delayed)), 20));
         PublishedStatus published = new PublishedStatus(new CoreStatusSource(node.core));
         long applied = node.core.state().appliedIndex();
 
@@ -79,7 +65,6 @@ class SnapshotsOnBusyDiskTest {
         node.raftTasks.removeLast().run();
 
         assertThat(published.status().stats()).containsEntry("state_hash_index", "" + applied);
-        assertThat(node.core.snapshots.encoding()).isFalse();
     }
 
     /** The snapshot is retried twice per second while messages are taken. */
@@ -111,7 +96,6 @@ class SnapshotsOnBusyDiskTest {
         SimulatedMember node = scenario.leader();
         send(node, "default", 1);
         CompletableFuture<Void> snapshot = node.core.snapshots.take();
-        node.encodings.remove().run();
         node.disk.faultIn(1, SimulatedDisk.Fault.NO_MEMORY);
         scenario.within(10, snapshot::isDone);
         assertThat(snapshot).isCompletedExceptionally();
@@ -139,11 +123,11 @@ class SnapshotsOnBusyDiskTest {
     void nodeRestartsAfterQueueWasDeletedBetweenSnapshots() {
         SimulatedMember node = scenario.leader();
         send(node, "default", 1);
-        CompletableFuture<Void> first = encodedSnapshot(node);
+        CompletableFuture<Void> first = node.core.snapshots.take();
         Runnable writeFirst = node.diskTasks.removeLast();
         send(node, "temporary", 50);
         send(node, "default", 20);
-        CompletableFuture<Void> second = encodedSnapshot(node);
+        CompletableFuture<Void> second = node.core.snapshots.take();
         Runnable writeSecond = node.diskTasks.removeLast();
         scenario.awaitResult(scenario.submit(node, new Command.DeleteQueue("temporary"), 20));
         writeFirst.run();

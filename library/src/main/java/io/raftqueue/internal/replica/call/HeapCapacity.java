@@ -8,50 +8,55 @@ import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.EncodedMessages;
+import io.raftqueue.internal.queue.HeapUsage;
 import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the heap has capacity for more tracked messages (those that are leased, delayed, dead, in a group,
- * have a priority, a name or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose heap they filled would
- * fail, and again on every restart. So it first rejects sends of such messages, and later leases of untracked ones. When
- * there are many dead letters, it rejects leases from the queues that hold them, because a leased message may become one.
+ * have a priority, a name or their own TTL, or are dead-lettered on expiry) and for more idempotency keys. A node whose
+ * heap they filled would fail, and again on every restart. So it first rejects sends of such messages, and later leases of
+ * untracked ones.
+ *
+ * <p>Only the queues that are responsible are rejected. Beyond both limits lies a reserve, and a queue may grow into it
+ * while it holds at most twice of what remains. So each queue that fills up leaves a third to the others.
  *
  * <p>The application may leave less than that. So such sends are also rejected while the heap is short.
  *
  * <p>In-flight requests count together with the state, because they are about to become part of it.
  */
 public final class HeapCapacity implements AutoCloseable {
-    /** The heap bytes of a tracked message, with the position of its body. */
-    private static final long MESSAGE_BYTES = 300;
-    /** The heap bytes of a group with one message. */
-    private static final long GROUP_BYTES = 180;
-    /** The heap bytes of an idempotency key, including its share of a snapshot being encoded. */
-    private static final long KEY_BYTES = 100;
+    // Estimates for requests in flight. The state itself is measured.
+    private static final long MESSAGE_BYTES = 32;
+    private static final long GROUP_BYTES = 32;
+    private static final long NAME_BYTES = 48;
+    private static final long KEY_BYTES = 72;
 
-    /** The additional heap bytes of a message with a name. */
-    private static final long NAME_BYTES = 150;
+    private static final int RESERVE_FACTOR = 2;
 
-    /**
-     * The heap bytes of a gap that a message removed out of order leaves among the waiting ones. {@link #MESSAGE_BYTES}
-     * includes one.
-     */
-    private static final long GAP_BYTES = 100;
+    /** Records that all queues share can grow without admission. They may take only seven eighths of the reserve. */
+    private static final int GUARANTEED_RESERVE_DIVISOR = 8;
+
+    /** A queue with less counts as empty. */
+    private static final long MIN_LISTED_BYTES = 2_048;
 
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final String REMEDY = "It recovers as its messages are acknowledged; or requeue or delete its dead"
+            + " letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
 
     private static final Logger LOG = LoggerFactory.getLogger(HeapCapacity.class);
 
@@ -66,15 +71,10 @@ public final class HeapCapacity implements AutoCloseable {
     /** The bytes of completed requests, which may now be part of the state. */
     private long appliedBytes;
 
-    private volatile long tracked;
-    private volatile long dead;
-    private volatile long keys;
+    private volatile HeapUsage usage = new HeapUsage(0, 0, Map.of());
 
     /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
     private volatile boolean heapShort;
-
-    /** The queues from which nothing is leased because of dead letters. */
-    private volatile Set<String> stoppedQueues = Set.of();
 
     public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -99,43 +99,52 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Measures the state's heap usage. Called on the Raft thread. */
     public void refresh(QueueState now) {
-        tracked = now.trackedCount();
-        dead = now.deadLetterCount();
-        keys = now.recordCount();
-        stoppedQueues = findStoppedQueues(now);
-        state.add(tracked * MESSAGE_BYTES
-                + now.groupCount() * GROUP_BYTES
-                + keys * KEY_BYTES
-                + now.nameCount() * NAME_BYTES
-                + Math.max(0, now.gapCount() - tracked) * GAP_BYTES
-                + now.labelBytes()
-                - state.used());
+        // Below half of the limit, listing the queues is not worth its time.
+        boolean large = state.used() + inFlight.used() > limits.stateForSends() / 2;
+        HeapUsage measured = now.heapUsage(large ? MIN_LISTED_BYTES : Long.MAX_VALUE);
+        if (!large && charged(measured.total()) > limits.stateForSends() / 2) {
+            measured = now.heapUsage(MIN_LISTED_BYTES);
+        }
+        usage = measured;
+        state.add(charged(measured.total()) - state.used());
         heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
     }
 
-    /**
-     * Beyond the limit on dead letters, stops the queues that hold more than an eighth of that limit. Many queues below
-     * that share could still fill the heap, so at one and a half times the limit it stops every queue with a dead
-     * letter. A queue without any keeps working, within {@link MemoryLimits#stateForLeases}.
-     */
-    private Set<String> findStoppedQueues(QueueState now) {
-        long limit = limits.deadLetters();
-        long used = dead * MESSAGE_BYTES;
-        if (used <= limit) {
-            return Set.of();
-        }
-        long allowed = used > limit + limit / 2 ? 0 : limit / 8;
-        return now.allStats().stream()
-                .filter(queue -> queue.deliveries().dead() * MESSAGE_BYTES > allowed)
-                .map(ReplicatedQueueStats::name)
-                .collect(Collectors.toUnmodifiableSet());
+    /** Adds room for the pages that exist twice while a snapshot is written. */
+    private static long charged(long bytes) {
+        return bytes + bytes / 2;
     }
 
-    /** Whether leases from this queue are rejected because of dead letters. Thread-safe. */
+    /** Whether the heap can hold these copies of pages beside the state. Thread-safe. */
+    public boolean hasRoomForCopies(long bytes) {
+        return bytes <= Math.max(limits.stateInShortHeap(), limits.stateWithReserve() - usage.total());
+    }
+
+    /** Whether leases of this queue's untracked messages are rejected. Thread-safe. */
     public boolean refusesLeases(String queue) {
-        return stoppedQueues.contains(queue);
+        return isFull(queue, MESSAGE_BYTES, limits.stateForLeases());
+    }
+
+    /** Whether sends that add a tracked message or a key to this queue are rejected. Thread-safe. */
+    public boolean refusesSends(String queue) {
+        return isFull(queue, MESSAGE_BYTES, limits.stateForSends());
+    }
+
+    private long usedBy(String queue) {
+        return charged(usage.byQueue().getOrDefault(queue, 0L));
+    }
+
+    private boolean isFull(String queue, long addedBytes, long limit) {
+        long pending = inFlight.used() + addedBytes;
+        if (addedBytes == 0 || state.used() + pending <= limit) {
+            return false;
+        }
+        long remaining = Math.max(
+                limits.stateWithReserve() - state.used() - pending,
+                (limits.stateWithReserve() - charged(usage.ofQueues()) - pending) / GUARANTEED_RESERVE_DIVISOR);
+        return usedBy(queue) + addedBytes > RESERVE_FACTOR * remaining;
     }
 
     /**
@@ -145,37 +154,56 @@ public final class HeapCapacity implements AutoCloseable {
      */
     @Nullable
     public OverloadedException rejection(Command submitted, long addedBytes) {
+        if (addedBytes == 0) {
+            return null;
+        }
         Command command = submitted.unwrap();
         boolean leases = command instanceof DeliveryCommand.Lease;
         // Ack-and-send and leases have a higher limit than sends; otherwise full queues would never drain.
         boolean drains = leases || command instanceof SendingCommand.AckAndSend;
-        long limit = drains ? limits.stateForLeases() : limits.stateForSends();
-        boolean full = addedBytes > 0 && state.used() + inFlight.used() + addedBytes > limit;
-        if (leases && refusesLeases(command.queue())) {
-            return leaseRejection(
-                    dead + " dead letters take a quarter of this node's heap, and each message that is leased"
-                            + " may become one; requeue or delete some of queue " + command.queue());
-        } else if (leases && full) {
-            return leaseRejection(
-                    tracked + " messages that are leased, delayed, dead, in a group or have a time to live, and "
-                            + keys
-                            + " known keys take five eighths of this node's heap; acknowledge what is leased, delete dead"
-                            + " letters, or give all nodes more heap. What was leased before is still delivered again");
-        } else if (full) {
-            return new OverloadedException(
-                    "not stored: " + tracked + " messages that are leased, delayed, dead, in a group,"
-                            + " have a priority, a name or a time to live of their own or are kept when they expire, and "
-                            + keys
-                            + " known keys take half of this node's heap, including requests in flight; "
-                            + "other sends, takes and leases still work; delete dead letters, shorten "
-                            + "deduplicationWindow, or give all nodes more heap");
-        } else if (heapShort && addedBytes > 0 && !drains && isHeapStillShort()) {
+        String queue = largestTarget(command);
+        if (isFull(queue, addedBytes, drains ? limits.stateForLeases() : limits.stateForSends())) {
+            return leases
+                    ? leaseRejection(
+                            cause(queue) + ". Its retries are still delivered, and takes still work. " + REMEDY)
+                    : new OverloadedException(
+                            "not stored: " + cause(queue) + ". Plain sends, takes and leases still work. " + REMEDY);
+        } else if (heapShort && !drains && isHeapStillShort()) {
             return new OverloadedException("not stored: the heap of this JVM is nearly full after garbage collection;"
-                    + " " + tracked + " tracked messages and " + keys + " known keys take " + (state.used() >> 20)
-                    + " MiB of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
+                    + " tracked messages and idempotency keys take " + size(state.used())
+                    + " of it. Plain sends, takes and leases still work; consume or delete such messages, reduce"
                     + " the application's own memory, or give it more heap");
         }
         return null;
+    }
+
+    /** Returns the largest of the queues that the command adds to. */
+    private String largestTarget(Command command) {
+        List<SendingCommand.TargetedSend> sends = command instanceof SendingCommand.AckAndSend ack
+                ? ack.sends()
+                : command instanceof SendingCommand.SendMany many ? many.sends() : List.of();
+        return sends.isEmpty()
+                ? command.queue()
+                : sends.stream()
+                        .map(SendingCommand.TargetedSend::queue)
+                        .max(Comparator.comparingLong(this::usedBy))
+                        .orElseThrow();
+    }
+
+    private String cause(String queue) {
+        String largest = usage.byQueue().entrySet().stream()
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey)
+                .orElse(queue);
+        return "queue " + queue + " has used up its share of this node's heap: its leased, delayed, retried, dead,"
+                + " grouped, prioritized and named messages and its idempotency keys take " + size(usedBy(queue))
+                + (largest.equals(queue) ? "" : ", those of queue " + largest + " " + size(usedBy(largest)))
+                + ", and all queues with the requests in flight " + size(state.used() + inFlight.used()) + " of "
+                + size(limits.heap());
+    }
+
+    private static String size(long bytes) {
+        return bytes < 10 << 20 ? (bytes >> 10) + " KiB" : (bytes >> 20) + " MiB";
     }
 
     /** The application may have released its memory since, and a quiet one triggers no collection that would show it. */

@@ -8,16 +8,14 @@ final class StateHashes {
     /** The shortest time between two hashes of the state: their cost grows with the number of queues. */
     private static final long HASH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * A large state is hashed less often, at most for a hundredth of the time, because nothing is applied meanwhile.
-     */
+    /** A large state is hashed less often, at most for a hundredth of the time. */
     private static final long HASH_SHARE = 100;
 
     /** The duration of a hash includes any stall of the process meanwhile, which must not leave the hash stale for long. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** A state with more messages and keys than this takes over about 10 ms to hash, so another thread hashes it. */
-    private static final long MAX_INLINE_ITEMS = 20_000;
+    /** A state that takes more heap than this needs over a millisecond to hash, so another thread hashes it. */
+    private static final long MAX_INLINE_BYTES = 128 << 10;
 
     /** The hash of the state after this entry. */
     record StateHash(long index, long hash) {}
@@ -45,7 +43,7 @@ final class StateHashes {
             return;
         }
         hashedAt = now;
-        if (state.trackedCount() + state.recordCount() <= MAX_INLINE_ITEMS) {
+        if (state.heapUsage(Long.MAX_VALUE).total() <= MAX_INLINE_BYTES) {
             recordHash(index, state.hash());
             return;
         }

@@ -25,7 +25,7 @@ public interface StatusSource {
     /** The applied state. Called on the Raft thread. */
     QueueState state();
 
-    /** Hashes the state on another thread, while nothing is applied. Called, and calls back, on the Raft thread. */
+    /** Hashes the current state on another thread. Called, and calls back, on the Raft thread. */
     void hashInBackground(BiConsumer<Long, @Nullable Throwable> done);
 
     LocalNode self();

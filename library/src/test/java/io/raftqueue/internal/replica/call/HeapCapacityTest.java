@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.Changes;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
@@ -21,8 +22,10 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** A node with 600,000 bytes of heap has capacity for 1,000 individually tracked messages and 500 dead letters. */
+/** A node with 600,000 bytes of heap has capacity for some ten thousand tracked messages. */
 @Tag("deterministic")
 class HeapCapacityTest {
     private static final MessageBody PLAIN = new MessageBody(new byte[1], "text/plain", Map.of(), 0, null);
@@ -39,10 +42,7 @@ class HeapCapacityTest {
 
     @Test
     void delayedMessagesAreBoundedByHeap() {
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(999, delayed())));
-        assertThat(isRejected(sendDelayed())).isFalse();
-
-        apply(sendDelayed());
+        assertThat(fillWithDelayed("q")).isBetween(15_000, 50_000);
         assertThat(isRejected(sendDelayed())).isTrue();
         assertThat(isRejected(new Command.Send("q", GROUPED))).isTrue();
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
@@ -52,7 +52,10 @@ class HeapCapacityTest {
         apply(new Command.Configure("q", Map.of(Setting.DELAY, 1_000L)));
         assertThat(isRejected(new Command.Send("q", PLAIN))).isTrue();
 
-        apply(new DeliveryCommand.Delete("q", 1));
+        apply(new Command.Purge("q"));
+        while (state.findDueQueue(time) != null) {
+            apply(new DeliveryCommand.PassTime("q"));
+        }
         assertThat(isRejected(sendDelayed())).isFalse();
     }
 
@@ -61,7 +64,7 @@ class HeapCapacityTest {
         retainedHeap = 520_000;
         assertThat(isRejected(sendDelayed())).as("with a negligible state").isFalse();
 
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(3_000, delayed())));
         apply(new Command.Send("q", PLAIN));
         assertThat(isRejected(sendDelayed())).isTrue();
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
@@ -73,7 +76,7 @@ class HeapCapacityTest {
 
     @Test
     void memoryThatTheApplicationHasReleasedIsCollectedBeforeARejection() {
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(100, delayed())));
+        apply(new SendingCommand.SendEach("q", Collections.nCopies(3_000, delayed())));
         garbage = 520_000;
         assertThat(isRejected(sendDelayed())).isFalse();
 
@@ -89,7 +92,7 @@ class HeapCapacityTest {
         long free = whole.free();
         capacity = new HeapCapacity(whole.limitedTo(600_000), () -> 0);
 
-        delayedMessagesAreBoundedByHeap();
+        assertThat(fillWithDelayed("q")).isBetween(15_000, 50_000);
 
         assertThat(whole.free()).as("what is left for other nodes").isLessThan(free - 290_000);
     }
@@ -97,7 +100,7 @@ class HeapCapacityTest {
     /** Otherwise several concurrent large batches would each be admitted. */
     @Test
     void inFlightCommandsCountTowardCapacity() {
-        Command half = new SendingCommand.SendEach("q", Collections.nCopies(501, delayed()));
+        Command half = new SendingCommand.SendEach("q", Collections.nCopies(6_000, delayed()));
         long growth = HeapCapacity.growth(half, state::stats);
         assertThat(isRejected(half)).isFalse();
         capacity.inFlight().add(growth);
@@ -111,136 +114,184 @@ class HeapCapacityTest {
     }
 
     @Test
-    void idempotencyKeysAreBoundedByHeap() {
-        Command plain = new Command.Send("q", PLAIN);
+    void idempotencyKeysStopOnlyTheirQueue() {
         int sent = 0;
-        while (!isRejected(keyed(sent)) && sent < 5_000) {
-            apply(keyed(sent++));
+        while (!isRejected(keyed("q", sent)) && sent < 50_000) {
+            apply(keyed("q", sent++));
         }
-        assertThat(sent * 100).as("bytes of keys").isBetween(290_000, 310_000);
-        assertThat(isRejected(plain)).isFalse();
+        assertThat(sent).isBetween(3_000, 8_000);
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
         assertThat(isRejected(sendDelayed())).as("both together").isTrue();
         assertThat(isRejected(lease())).isFalse();
+        assertUnharmed("healthy");
     }
 
-    private static Command keyed(int number) {
+    private static Command keyed(String queue, int number) {
         var message = new MessageBody(new byte[1], "text/plain", Map.of(), 0, "k" + number);
-        return new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
+        return new SendingCommand.SendEach(queue, List.of(new SendingCommand.OutgoingMessage(message, -1, -1)));
     }
 
-    /**
-     * Otherwise workers that reject every message would exhaust the heap of all nodes. Requeuing some resumes leasing.
-     */
     @Test
-    void tooManyDeadLettersBlockLeases() {
-        apply(new Command.SendAll("q", Collections.nCopies(600, PLAIN)));
-        var leased = (Result.Leased) apply(lease());
-        List<DeliveryCommand.Delivery> all = LongStream.rangeClosed(1, 501)
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                .toList();
-        apply(new DeliveryCommand.Nack("q", leased.queueUid(), all, DeliveryCommand.NackType.REJECT, -1, null));
-        assertThat(isRejected(lease())).isTrue();
+    void remindersStopOnlyTheirQueue() {
+        fillWithDelayed("q");
+
+        assertThat(capacity.refusesSends("q")).isTrue();
+        assertThat(capacity.refusesLeases("q")).isFalse();
+        assertThat(rejection(sendDelayed())).hasMessageContainingAll("queue q has used up its share", "more heap");
+        assertUnharmed("healthy");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RETRY", "REJECT"})
+    void outageStopsOnlyItsQueue(NackType failure) {
+        assertThat(failUntilRejected("q", failure)).isGreaterThan(10_000);
+
+        assertThat(capacity.refusesLeases("q")).isTrue();
+        assertThat(rejection(lease())).hasMessageContainingAll("nothing was leased", "queue q", "dead letters");
         assertThat(isRejected(new Command.Take("q", 1))).isFalse();
-
-        apply(new DeliveryCommand.Requeue("q", 0, 1));
-        assertThat(isRejected(lease())).isFalse();
+        assertUnharmed("healthy");
     }
 
     @Test
-    void deadLettersOfOneQueueDoNotStopTheOthers() {
-        deadLetter("few", 10);
-        deadLetter("q", 501);
-        apply(new Command.Send("none", PLAIN));
-        assertThat(isRejected(lease())).isTrue();
-        assertThat(isRejected(new DeliveryCommand.Lease("few", 1, 0, 0, 7))).isFalse();
-        assertThat(isRejected(new DeliveryCommand.Lease("none", 1, 0, 0, 7))).isFalse();
+    void eachFurtherOutageLeavesRoomToo() {
+        failUntilRejected("q", NackType.REJECT);
+        failUntilRejected("r", NackType.RETRY);
+
+        assertThat(rejection(new DeliveryCommand.Lease("r", 1, 0, 0, 7)))
+                .hasMessageContainingAll("queue r has used up", "those of queue q");
+        assertUnharmed("healthy");
     }
 
     @Test
-    void deadLettersSpreadOverManyQueuesAreBoundedToo() {
-        int queues = 0;
-        do {
-            deadLetter("q" + queues++, 50);
-        } while (!isRejected(new DeliveryCommand.Lease("q0", 1, 0, 0, 7)) && queues < 100);
-        assertThat(state.deadLetterCount()).isEqualTo(800);
-        apply(new Command.Send("none", PLAIN));
-        assertThat(isRejected(new DeliveryCommand.Lease("none", 1, 0, 0, 7))).isFalse();
+    void manyOutagesTogetherAreBounded() {
+        for (int queue = 0; queue < 40; queue++) {
+            failUntilRejected("q" + queue, NackType.REJECT);
+        }
+        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
     }
 
-    private void deadLetter(String queue, int count) {
-        apply(new Command.SendAll(queue, Collections.nCopies(count, PLAIN)));
-        var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, count, 0, 0, 7));
-        List<DeliveryCommand.Delivery> all = LongStream.rangeClosed(1, count)
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
-                .toList();
-        apply(new DeliveryCommand.Nack(queue, leased.queueUid(), all, DeliveryCommand.NackType.REJECT, -1, null));
+    @Test
+    void queueWithRetriesAndDeadLettersRecoversWithItsConsumers() {
+        for (int i = 0; i < 150; i++) {
+            fail("q", NackType.REJECT);
+        }
+        failUntilRejected("q", NackType.RETRY);
+        apply(new Command.SendAll("q", Collections.nCopies(1_000, PLAIN)));
+
+        time = 1_000;
+        apply(new DeliveryCommand.PassTime("q"));
+        while (state.stats("q").depth() > 0) {
+            assertThat(isRejected(lease())).isFalse();
+            var leased = (Result.Leased) apply(lease());
+            apply(new DeliveryCommand.Ack("q", leased.queueUid(), deliveries(leased)));
+            time += 60_000; // the records of these acks expire
+        }
+        assertThat(state.stats("q").deliveries().delayed()).isZero();
     }
 
     /** Each queue allows a hundred thousand leases, and a worker may never acknowledge any. */
     @Test
     void leasesAreBoundedByHeapExceptRedeliveries() {
-        for (String queue : List.of("q", "r")) {
-            apply(new Command.SendAll(queue, Collections.nCopies(1_300, PLAIN)));
+        apply(new Command.SendAll("q", Collections.nCopies(90_000, PLAIN)));
+        while (!isRejected(lease())) {
+            assertThat(((Result.Leased) apply(lease())).count()).isPositive();
         }
-        apply(lease());
-        apply(lease());
-        assertThat(isRejected(lease())).isFalse();
 
-        var last = (Result.Leased) apply(new DeliveryCommand.Lease("q", 51, 0, 0, 7));
-        assertThat(isRejected(lease())).isTrue();
-        assertThat(isRejected(new Command.Take("q", 1))).isFalse();
-        List<DeliveryCommand.Delivery> acked = LongStream.rangeClosed(1_201, 1_202)
-                .mapToObj(id -> new DeliveryCommand.Delivery(id, last.entry()))
-                .toList();
-        apply(new DeliveryCommand.Ack("q", last.queueUid(), acked));
-        assertThat(isRejected(lease())).isFalse();
-
-        apply(new DeliveryCommand.Lease("q", 2, 0, 0, 7));
         time = 30_000;
         apply(new DeliveryCommand.PassTime("q"));
         assertThat(isRejected(lease())).as("their leases have expired").isFalse();
-        assertThat(isRejected(new DeliveryCommand.Lease("r", 1, 0, 0, 7))).isTrue();
     }
 
-    /** They use no heap while queued, but each becomes a dead letter, and too many dead letters block leasing. */
+    /** Each one is tracked individually, because of the settings of its queue. */
     @Test
-    void deadLettersFromExpiryDoNotFillHeap() {
-        apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 1_000L, Setting.KEEP_EXPIRED, 1L)));
-        Command send = new Command.Send("q", PLAIN);
-        for (int i = 0; i < 5_000 && !isRejected(send); i++) {
-            apply(send);
-        }
-        time = 1_000;
-        apply(new DeliveryCommand.PassTime("q"));
-        assertThat(state.deadLetterCount() * 300).as("bytes of dead letters").isLessThan(600_000);
-    }
+    void messagesThatAreKeptOnExpiryOrNeverExpireCountToo() {
+        fillWithDelayed("q");
+        apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 5_000L)));
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
+        var everlasting = new SendingCommand.OutgoingMessage(PLAIN, -1, 0);
+        assertThat(isRejected(new SendingCommand.SendEach("q", List.of(everlasting))))
+                .isTrue();
 
-    /** Each one is tracked individually, because the other messages in its queue do expire. */
-    @Test
-    void messagesThatNeverExpireInAQueueWithATimeToLiveCountToo() {
-        apply(new Command.Configure("q", Map.of(Setting.TIME_TO_LIVE, 1_000L)));
-        Command send = new SendingCommand.SendEach("q", List.of(new SendingCommand.OutgoingMessage(PLAIN, -1, 0)));
-        for (int i = 0; i < 1_001; i++) {
-            apply(send);
-        }
-        assertThat(state.trackedCount()).isEqualTo(1_001);
-        assertThat(isRejected(send)).isTrue();
+        apply(new Command.Configure("q", Map.of(Setting.KEEP_EXPIRED, 1L)));
+        assertThat(isRejected(new Command.Send("q", PLAIN))).isTrue();
     }
 
     /** The ack removes one message and may add a hundred. */
     @Test
-    void ackThatSendsManyDelayedMessagesIsRejected() {
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(1_001, delayed())));
-        var delivery = new DeliveryCommand.Delivery(1, 1);
-        var to = new SendingCommand.TargetedSend("q", delayed());
-        var ack = new SendingCommand.AckAndSend("q", 1, delivery, Collections.nCopies(100, to));
-        assertThat(isRejected(sendDelayed())).isTrue();
-        assertThat(isRejected(ack)).as("workers empty a full queue into others").isFalse();
-
-        apply(new SendingCommand.SendEach("q", Collections.nCopies(250, delayed())));
-        assertThat(isRejected(ack)).isTrue();
-        assertThat(isRejected(new SendingCommand.AckAndSend("q", 1, delivery, List.of(to))))
+    void ackThatSendsManyDelayedMessagesIsRejectedByItsTarget() {
+        fillWithDelayed("q");
+        assertThat(isRejected(ackAndSend("q", 100)))
+                .as("up to the limit for leases")
                 .isFalse();
+
+        failUntilRejected("q", NackType.REJECT);
+        assertThat(isRejected(ackAndSend("q", 100))).isTrue();
+        assertThat(isRejected(ackAndSend("q", 1))).isFalse();
+        assertThat(isRejected(ackAndSend("other", 100)))
+                .as("workers empty a full queue into others")
+                .isFalse();
+    }
+
+    private static Command ackAndSend(String target, int count) {
+        var to = new SendingCommand.TargetedSend(target, delayed());
+        return new SendingCommand.AckAndSend(
+                "q", 1, new DeliveryCommand.Delivery(1, 1), Collections.nCopies(count, to));
+    }
+
+    @Test
+    void snapshotMayCopyOnlyWhatFitsBesideTheState() {
+        fillWithDelayed("q");
+        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total())).isTrue();
+
+        failUntilRejected("q", NackType.REJECT);
+        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total() / 2)).isTrue();
+        assertThat(capacity.hasRoomForCopies(state.heapUsage(0).total())).isFalse();
+    }
+
+    private void assertUnharmed(String queue) {
+        apply(new Command.Send(queue, PLAIN));
+        assertThat(List.of(
+                        new DeliveryCommand.Lease(queue, 1, 0, 0, 7),
+                        new Command.Send(queue, GROUPED),
+                        new SendingCommand.SendEach(queue, Collections.nCopies(100, delayed())),
+                        keyed(queue, 0)))
+                .noneMatch(this::isRejected);
+        assertThat(capacity.refusesLeases(queue) || capacity.refusesSends(queue))
+                .isFalse();
+    }
+
+    private int fillWithDelayed(String queue) {
+        int sent = 0;
+        for (int count : List.of(100, 1)) {
+            Command send = new SendingCommand.SendEach(queue, Collections.nCopies(count, delayed()));
+            for (; !isRejected(send) && sent < 100_000; sent += count) {
+                apply(send);
+            }
+        }
+        return sent;
+    }
+
+    /** Returns the number of failed deliveries. */
+    private int failUntilRejected(String queue, NackType failure) {
+        int failed = 0;
+        apply(new Command.Send(queue, PLAIN));
+        while (!isRejected(new DeliveryCommand.Lease(queue, 100, 0, 0, 7)) && failed < 100_000) {
+            failed += fail(queue, failure);
+        }
+        return failed;
+    }
+
+    private int fail(String queue, NackType failure) {
+        apply(new Command.SendAll(queue, Collections.nCopies(100, PLAIN)));
+        var leased = (Result.Leased) apply(new DeliveryCommand.Lease(queue, 100, 0, 0, 7));
+        apply(new DeliveryCommand.Nack(queue, leased.queueUid(), deliveries(leased), failure, 1_000, null));
+        return leased.count();
+    }
+
+    private static List<DeliveryCommand.Delivery> deliveries(Result.Leased leased) {
+        return LongStream.range(leased.firstId(), leased.firstId() + leased.count())
+                .mapToObj(id -> new DeliveryCommand.Delivery(id, leased.entry()))
+                .toList();
     }
 
     private static DeliveryCommand.Lease lease() {
@@ -256,8 +307,12 @@ class HeapCapacityTest {
     }
 
     private boolean isRejected(Command command) {
+        return rejection(command) != null;
+    }
+
+    private RuntimeException rejection(Command command) {
         capacity.refresh(state);
-        return capacity.rejection(command, HeapCapacity.growth(command, state::stats)) != null;
+        return capacity.rejection(command, HeapCapacity.growth(command, state::stats));
     }
 
     private Result apply(Command command) {

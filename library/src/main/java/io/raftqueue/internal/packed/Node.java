@@ -1,0 +1,52 @@
+package io.raftqueue.internal.packed;
+
+/** A node of the B+ tree of a {@link PackedTable}. It is never empty. */
+abstract sealed class Node permits Page, Branch {
+    /** Only the table with this owner may change the node. Any other copies it first. */
+    final Object owner;
+
+    /** The number of rows or children. */
+    int size;
+
+    /** A bit for each cached {@link Summary}. Frozen tables read no summaries, so a shared node may cache them too. */
+    private int cached;
+
+    // Fields instead of an array, which would double the cache misses of summarizing a branch.
+    private long summary0;
+    private long summary1;
+    private long summary2;
+
+    Node(Object owner) {
+        this.owner = owner;
+    }
+
+    abstract Node copy(Object newOwner);
+
+    abstract int capacity();
+
+    abstract long heapBytes();
+
+    /** Returns a part of the lowest key, of a node that was just split off. */
+    abstract long firstKey(int column);
+
+    final boolean hasSummary(int number) {
+        return (cached & 1 << number) != 0;
+    }
+
+    final long summary(int number) {
+        return number == 0 ? summary0 : number == 1 ? summary1 : summary2;
+    }
+
+    final void cacheSummary(int number, long value) {
+        cached |= 1 << number;
+        switch (number) {
+            case 0 -> summary0 = value;
+            case 1 -> summary1 = value;
+            default -> summary2 = value;
+        }
+    }
+
+    final void discardSummaries() {
+        cached = 0;
+    }
+}

@@ -1,0 +1,288 @@
+package io.raftqueue.internal.queue;
+
+import io.raftqueue.internal.packed.Image;
+import io.raftqueue.internal.packed.PackedTable;
+import io.raftqueue.internal.packed.Row;
+import io.raftqueue.internal.packed.Summary;
+import io.raftqueue.internal.queue.Recipients.Recipient;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@link TrackedMessage}s in id order, as the rows of a {@link PackedTable}: about 10 bytes each, plus 8 for a group and
+ * 16 for a name. Every method returns new objects. Searches by tag, due time and body use the table's summaries.
+ */
+final class MessageTable {
+    // Tags. The lowest bits are the states, followed by the priorities of available messages.
+    private static final int FIRST_PRIORITY_TAG = StoredState.values().length;
+    private static final int PRIORITIES = MessageBody.MAX_PRIORITY + 1;
+
+    /** Tags a ready message with priority 0, even if its group blocks it. */
+    static final long READY_WITHOUT_PRIORITY = 1L << (FIRST_PRIORITY_TAG + PRIORITIES);
+
+    /** Tags a message whose latest delivery can still be settled. */
+    static final long OPEN_DELIVERY = READY_WITHOUT_PRIORITY << 1;
+
+    // Columns.
+    private static final int ID = 0;
+    private static final int FLAGS = 1;
+    private static final int BYTES = 2;
+    private static final int SENT_AT = 3;
+    private static final int BODY_QUEUE = 4;
+
+    /** The number of the body minus the id, which is usually constant. */
+    private static final int BODY_OFFSET = 5;
+
+    private static final int UNTIL = 6;
+    private static final int EXPIRES = 7;
+
+    /** Plus 1, so that the usual value is 0. */
+    private static final int TIME_TO_LIVE = 8;
+
+    private static final int GROUP = 9;
+    private static final int DELIVERIES = 10;
+    private static final int ENTRY = 11;
+    private static final int RECIPIENT = 12;
+    private static final int ERROR_BODY = 13;
+    private static final int ERROR_BYTES = 14;
+    private static final int NAME_HIGH = 15;
+    private static final int NAME_LOW = 16;
+    private static final int FIRST_DELIVERY = 17;
+    private static final int COLUMNS = 18;
+
+    // Flags. Those that vary most come first, so that the column usually takes one byte.
+    private static final int STATE_MASK = 7;
+    private static final int AVAILABLE = 1 << 3;
+    private static final int FENCED = 1 << 4;
+    private static final int REDELIVERED = 1 << 5;
+    private static final int SECONDARY_BODY = 1 << 6;
+    private static final int PRIORITY_SHIFT = 7;
+    private static final int PRIORITY_MASK = 15;
+    private static final int NAMED = 1 << 11;
+    private static final int LOST_NAME = 1 << 12;
+    private static final int PURGED = 1 << 13;
+
+    private static final Summary TAGS = Summary.union(0, MessageTable::tags);
+    private static final Summary DUE = Summary.minimum(1, MessageTable::dueAt);
+    private static final Summary OLDEST_SECONDARY_BODY = Summary.minimum(2, MessageTable::oldestSecondaryBody);
+
+    /** An immutable copy of a table. */
+    record Frozen(PackedTable rows, List<Recipient> recipients) {
+        TrackedMessage message(Row row) {
+            return decode(row, recipients);
+        }
+
+        static long id(Row row) {
+            return row.get(ID);
+        }
+    }
+
+    private final long queueUid;
+    private final PackedTable rows = PackedTable.withKey();
+    private final Recipients recipients = new Recipients();
+    private long bytes;
+    private long errors;
+    private long errorBytes;
+
+    MessageTable(long queueUid) {
+        this.queueUid = queueUid;
+    }
+
+    static long tag(StoredState state) {
+        return 1L << state.number();
+    }
+
+    /** Returns the tag of the available messages with this priority. */
+    static long availableTag(int priority) {
+        return 1L << (FIRST_PRIORITY_TAG + priority);
+    }
+
+    private static long tags(Row row) {
+        long flags = row.get(FLAGS);
+        long state = flags & STATE_MASK;
+        int priority = (int) (flags >>> PRIORITY_SHIFT) & PRIORITY_MASK;
+        return (1L << state)
+                | ((flags & AVAILABLE) != 0 ? availableTag(priority) : 0)
+                | (state == StoredState.READY.number() && priority == 0 ? READY_WITHOUT_PRIORITY : 0)
+                | ((flags & FENCED) == 0 && row.get(ENTRY) > 0 ? OPEN_DELIVERY : 0);
+    }
+
+    /** Returns when the lease, delay or TTL of a message that is not a dead letter expires. */
+    private static long dueAt(Row row) {
+        long state = row.get(FLAGS) & STATE_MASK;
+        long until = state == StoredState.READY.number() ? 0 : row.get(UNTIL);
+        long expires = state == StoredState.LEASED.number() ? 0 : row.get(EXPIRES);
+        return Math.min(until > 0 ? until : Long.MAX_VALUE, expires > 0 ? expires : Long.MAX_VALUE);
+    }
+
+    private static long oldestSecondaryBody(Row row) {
+        long body = (row.get(FLAGS) & SECONDARY_BODY) != 0 ? row.get(ID) + row.get(BODY_OFFSET) : Long.MAX_VALUE;
+        long error = row.get(ERROR_BODY);
+        return error > 0 ? Math.min(body, error) : body;
+    }
+
+    int size() {
+        return rows.size();
+    }
+
+    /** Returns the payload bytes. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** Returns the approximate size of the bodies and error texts in the log. */
+    long logBytes() {
+        return BodyQueue.estimatedLogBytes(rows.size() + errors, bytes + errorBytes);
+    }
+
+    /** Includes the log's index of the bodies, which takes up to 4 bytes for each. */
+    long heapBytes() {
+        return rows.heapBytes() + recipients.heapBytes() + 2 * (rows.size() + errors);
+    }
+
+    @Nullable
+    TrackedMessage find(long id) {
+        return decode(rows.find(id));
+    }
+
+    @Nullable
+    TrackedMessage first() {
+        return decode(rows.first());
+    }
+
+    /** Returns the first message from this id on that has any of the tags. */
+    @Nullable
+    TrackedMessage first(long tags, long fromId) {
+        return decode(rows.firstMatch(TAGS, tags, fromId));
+    }
+
+    /** Returns the highest priority of an available message. There must be one. */
+    int highestPriority() {
+        long available = (rows.summarize(TAGS) >>> FIRST_PRIORITY_TAG) & ((1L << PRIORITIES) - 1);
+        return Long.SIZE - 1 - Long.numberOfLeadingZeros(available);
+    }
+
+    /** Visits the messages from this id on, until the visitor returns false. It must not change the table. */
+    void visit(long fromId, Predicate<TrackedMessage> visitor) {
+        Row row = rows.ceiling(fromId);
+        while (row != null && visitor.test(decode(row, recipients.byNumber()))) {
+            row = row.next();
+        }
+    }
+
+    /** Returns when the next lease, delay or TTL expires, or {@link Long#MAX_VALUE}. */
+    long nextDue() {
+        return rows.summarize(DUE);
+    }
+
+    /** Returns the message with the lowest id among those that are due at {@link #nextDue}. */
+    @Nullable
+    TrackedMessage firstDue() {
+        return decode(rows.firstMatch(DUE, nextDue(), 0));
+    }
+
+    /** Returns the messages whose error text or rewritten body has a number below {@code end}. */
+    List<TrackedMessage> withSecondaryBodyBelow(long end) {
+        List<TrackedMessage> found = new ArrayList<>();
+        for (Row row = rows.firstMatch(OLDEST_SECONDARY_BODY, end - 1, 0);
+                row != null;
+                row = rows.firstMatch(OLDEST_SECONDARY_BODY, end - 1, row.get(ID) + 1)) {
+            found.add(decode(row, recipients.byNumber()));
+        }
+        return found;
+    }
+
+    /** @param stored the message with this id as it is in the table, or null if there is none */
+    void put(TrackedMessage message, @Nullable TrackedMessage stored) {
+        rows.put(encode(message, recipients.acquire(message)));
+        count(message, 1);
+        if (stored != null) {
+            recipients.release(stored);
+            count(stored, -1);
+        }
+    }
+
+    /** @param stored the message as it is in the table */
+    void remove(TrackedMessage stored) {
+        rows.remove(stored.id);
+        recipients.release(stored);
+        count(stored, -1);
+    }
+
+    private void count(TrackedMessage message, int sign) {
+        bytes += sign * message.bytes;
+        errors += message.errorBody > 0 ? sign : 0;
+        errorBytes += (long) sign * message.errorBytes;
+    }
+
+    Frozen freeze(Image image) {
+        return new Frozen(image.freeze(rows), List.copyOf(recipients.byNumber()));
+    }
+
+    private long[] encode(TrackedMessage message, int recipient) {
+        UUID name = message.name;
+        long[] row = new long[COLUMNS];
+        row[ID] = message.id;
+        row[FLAGS] = message.state.number()
+                | (message.available ? AVAILABLE : 0)
+                | (message.fenced ? FENCED : 0)
+                | (message.redelivered ? REDELIVERED : 0)
+                | (message.bodyQueue != queueUid ? SECONDARY_BODY : 0)
+                | (message.priority << PRIORITY_SHIFT)
+                | (name != null ? NAMED : 0)
+                | (message.lostName ? LOST_NAME : 0)
+                | (message.purged ? PURGED : 0);
+        row[BYTES] = message.bytes;
+        row[SENT_AT] = message.sentAtMillis;
+        row[BODY_QUEUE] = message.bodyQueue;
+        row[BODY_OFFSET] = message.body - message.id;
+        row[UNTIL] = message.until;
+        row[EXPIRES] = message.expires;
+        row[TIME_TO_LIVE] = message.timeToLive + 1;
+        row[GROUP] = message.group;
+        row[DELIVERIES] = message.deliveries;
+        row[ENTRY] = message.entry;
+        row[RECIPIENT] = recipient;
+        row[ERROR_BODY] = message.errorBody;
+        row[ERROR_BYTES] = message.errorBytes;
+        row[NAME_HIGH] = name == null ? 0 : name.getMostSignificantBits();
+        row[NAME_LOW] = name == null ? 0 : name.getLeastSignificantBits();
+        row[FIRST_DELIVERY] = message.firstDeliveredAtMillis;
+        return row;
+    }
+
+    private @Nullable TrackedMessage decode(@Nullable Row row) {
+        return row == null ? null : decode(row, recipients.byNumber());
+    }
+
+    private static TrackedMessage decode(Row row, List<Recipient> recipients) {
+        long id = row.get(ID);
+        int flags = (int) row.get(FLAGS);
+        var message = new TrackedMessage(
+                id, row.get(BODY_QUEUE), id + row.get(BODY_OFFSET), row.get(BYTES), row.get(SENT_AT));
+        message.state = StoredState.of(flags & STATE_MASK);
+        message.available = (flags & AVAILABLE) != 0;
+        message.fenced = (flags & FENCED) != 0;
+        message.redelivered = (flags & REDELIVERED) != 0;
+        message.priority = (byte) ((flags >>> PRIORITY_SHIFT) & PRIORITY_MASK);
+        message.name = (flags & NAMED) == 0 ? null : new UUID(row.get(NAME_HIGH), row.get(NAME_LOW));
+        message.lostName = (flags & LOST_NAME) != 0;
+        message.purged = (flags & PURGED) != 0;
+        message.until = row.get(UNTIL);
+        message.expires = row.get(EXPIRES);
+        message.timeToLive = row.get(TIME_TO_LIVE) - 1;
+        message.group = row.get(GROUP);
+        message.deliveries = (int) row.get(DELIVERIES);
+        message.entry = row.get(ENTRY);
+        Recipient recipient = recipients.get((int) row.get(RECIPIENT));
+        message.holder = recipient.holder();
+        message.consumer = recipient.consumer();
+        message.errorBody = row.get(ERROR_BODY);
+        message.errorBytes = (int) row.get(ERROR_BYTES);
+        message.firstDeliveredAtMillis = row.get(FIRST_DELIVERY);
+        return message;
+    }
+}

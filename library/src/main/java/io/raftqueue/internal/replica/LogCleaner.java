@@ -1,0 +1,87 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand.Rewrite;
+import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.QueueState.PinningBodies;
+import io.raftqueue.internal.queue.StoredMessage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the leader rewrite old messages that prevent the log from deleting many settled ones, because the log frees the
+ * bodies of a queue only in order. It continues for as long as there is enough garbage: half of the time, or all of it
+ * when the disk is nearly full. Owned by the Raft thread.
+ */
+final class LogCleaner {
+    /** The interval between searches that find nothing. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How many bytes of settled messages, over all queues, older messages may pin on disk. At most one segment. */
+    private static final long MAX_GARBAGE_BYTES = 16 << 20;
+
+    /** The same limit when the disk is nearly full. */
+    private static final long MAX_GARBAGE_BYTES_WHEN_FULL = 1 << 20;
+
+    private static final int MAX_REWRITE_MESSAGES = 1_000;
+    private static final long MAX_REWRITE_BYTES = 1 << 20;
+
+    private final ReplicaCore core;
+    private final OwnCommand rewriting;
+
+    /** When the latest search was made or the latest rewrite ended. */
+    private long since;
+
+    private long pauseNanos = IDLE_NANOS;
+    private boolean running;
+
+    LogCleaner(ReplicaCore core) {
+        this.core = core;
+        this.rewriting = new OwnCommand(core);
+    }
+
+    /** Called on a leader that is ready. */
+    void tick(long now) {
+        if (!rewriting.isDone()) {
+            return;
+        }
+        boolean nearlyFull = core.disk.stats().belowWatermark();
+        if (running) {
+            running = false;
+            pauseNanos = rewriting.hasFailed() ? IDLE_NANOS : nearlyFull ? 0 : Math.min(IDLE_NANOS, now - since);
+            since = now;
+        }
+        if (now - since < pauseNanos) {
+            return;
+        }
+        since = now;
+        pauseNanos = IDLE_NANOS;
+        long limit = nearlyFull ? MAX_GARBAGE_BYTES_WHEN_FULL : MAX_GARBAGE_BYTES;
+        PinningBodies old = core.state()
+                .findPinningBodies(Math.min(limit, core.log.options().segmentBytes()), MAX_REWRITE_MESSAGES);
+        if (old != null) {
+            running = true;
+            rewriting.prepareAndSubmit(() -> read(old));
+        }
+    }
+
+    private @Nullable Command read(PinningBodies old) {
+        List<Rewritten> rewritten = new ArrayList<>();
+        long bytes = 0;
+        for (StoredMessage message : old.bodies()) {
+            byte[] body = core.log.body(message.bodyQueue(), message.body());
+            if (body != null) { // else it was removed meanwhile
+                rewritten.add(
+                        new Rewritten(message.id(), message.bodyQueue(), message.body(), MessageCodec.decode(body)));
+                bytes += body.length;
+            }
+            if (bytes >= MAX_REWRITE_BYTES) {
+                break;
+            }
+        }
+        return rewritten.isEmpty() ? null : new Rewrite(old.queue(), old.queueUid(), rewritten);
+    }
+}

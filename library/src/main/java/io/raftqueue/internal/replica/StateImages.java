@@ -1,0 +1,51 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.StateImage;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+
+/**
+ * Lends images of the state to other threads, for snapshots and hashes. Entries are applied meanwhile, and each page that
+ * they change exists twice until the image is returned. Only if that would exhaust the heap does applying wait. Owned by
+ * the Raft thread.
+ */
+final class StateImages {
+    private final ReplicaCore core;
+    private int open;
+
+    /** {@link QueueState#copiedBytes} when the first of the open images was taken. */
+    private long copiedBefore;
+
+    StateImages(ReplicaCore core) {
+        this.core = core;
+    }
+
+    /** Returns an image of the current state. Call {@link #close} when it is no longer used. */
+    StateImage open() {
+        StateImage image = core.state().freeze();
+        if (open++ == 0) {
+            copiedBefore = core.state().copiedBytes();
+        }
+        return image;
+    }
+
+    void close() {
+        open--;
+    }
+
+    /** Whether nothing may be applied until the images are closed. */
+    boolean exhaustHeap() {
+        return open > 0 && !core.heap.hasRoomForCopies(core.state().copiedBytes() - copiedBefore);
+    }
+
+    /** Hashes the current state on another thread, and calls back on the Raft thread. */
+    void hash(BiConsumer<Long, Throwable> callback) {
+        StateImage image = open();
+        var unused = CompletableFuture.supplyAsync(image::hash, core.env.encodings())
+                .whenComplete((hash, failure) -> core.env.raftThread().accept(() -> {
+                    close();
+                    callback.accept(hash, failure);
+                }));
+    }
+}
