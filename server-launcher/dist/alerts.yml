@@ -71,10 +71,16 @@ groups:
         for: 2m
         annotations: { summary: "Most deliveries of {{ $labels.queue }} fail. queue status names the error; fix the consumers, or pause the queue." }
 
+      # A queue at its limit is admitted again whenever it has settled a message, so these two gauges may alternate.
       - alert: QueueLeasesRefused
-        expr: max by (job, queue) (raftqueue_queue_leases_refused) == 1
+        expr: max by (job, queue) (max_over_time(raftqueue_queue_leases_refused[1m])) == 1
         for: 10s
-        annotations: { summary: "Dead letters take too much heap, and the workers of {{ $labels.queue }} get nothing. Requeue or delete some with queue errors." }
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and its workers get only retries. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
+
+      - alert: QueueHeapShareFull
+        expr: max by (job, queue) (max_over_time(raftqueue_queue_sends_refused[1m])) == 1
+        for: 10s
+        annotations: { summary: "{{ $labels.queue }} has used up its share of the heap, and sends with a delay, group, priority, name or key are refused. Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap." }
 
       - alert: QueueClocksDiffer
         expr: max by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) - min by (job) (raftqueue_clock_seconds - timestamp(raftqueue_clock_seconds)) > 5

@@ -123,7 +123,10 @@ public final class Metric {
         return Stream.concat(state, gauges).toList();
     }
 
-    /** Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. */
+    /**
+     * Returns a snapshot of the metrics for the given status and stats. Metrics with the same name are adjacent. The
+     * value of {@code raftqueue_queue_sends_refused} is unknown here; {@link #follow} reports it.
+     */
     public static List<Metric> of(NodeStatus status, List<QueueStats> queues) {
         List<Metric> all = new ArrayList<>();
         NODE_METRICS.forEach(kind -> all.add(kind.of(() -> status, List.of())));
@@ -173,7 +176,7 @@ public final class Metric {
      * metric is strongly reachable until it is removed, so the registry may hold it weakly. Counters start at 0, when this
      * method is called or, if that is later, when the node becomes ready.
      *
-     * <p>A registry needs about 20 KB for the metrics of a queue. So they are registered for 5 queues per MiB of the
+     * <p>A registry needs 6 KB or more for the metrics of a queue. So they are registered for 5 queues per MiB of the
      * maximum heap, and for at least 1,000. Further queues get only the gauges
      * that report refusals for lack of heap, and a warning is logged.
      *

@@ -73,7 +73,7 @@ final class MetricsBinding<M> implements NodeListener {
                 .toList();
     }
 
-    /** Returns a limit at which a typical registry takes a tenth of the heap. */
+    /** Returns a limit at which a registry that needs 20 KB per queue takes a tenth of the heap. */
     static int defaultLimit() {
         long fitting = QUEUES_PER_MIB * (Runtime.getRuntime().maxMemory() >> 20);
         return (int) Math.min(Integer.MAX_VALUE, Math.max(MIN_LIMIT, fitting));

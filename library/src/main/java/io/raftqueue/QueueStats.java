@@ -31,8 +31,9 @@ package io.raftqueue;
  * @param settings the current settings
  * @param failed the deliveries that were nacked or rejected, or whose lease expired, since all members have run 0.3.0.
  *     Since 0.3.0
- * @param leasesRefused whether this node refuses to lease the queue's messages because dead letters take too much of its
- *     heap; requeue or delete some. Always false on a client. Since 0.3.0
+ * @param leasesRefused whether this node refuses new leases of the queue's messages because the queue has used up its
+ *     share of the heap, with dead letters, retries or other messages that are not plain. It ends when enough of them
+ *     are consumed or deleted. Always false on a client. Since 0.3.0
  */
 public record QueueStats(
         String name,

@@ -47,11 +47,11 @@ public interface QueueMXBean {
     }
 
     /**
-     * Returns whether dead letters make this node refuse leases.
+     * Returns whether this node refuses new leases because the queue has used up its share of the heap.
      *
      * @since 0.3.0
      */
-    @Description("Whether this node refuses leases because dead letters take too much heap: requeue or delete some")
+    @Description("Whether this node refuses new leases because the queue has used up its share of the heap")
     default boolean isLeasesRefused() {
         return false;
     }

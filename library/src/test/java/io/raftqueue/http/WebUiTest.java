@@ -2,6 +2,7 @@ package io.raftqueue.http;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
@@ -9,6 +10,7 @@ import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Role;
@@ -30,7 +32,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -487,8 +491,8 @@ class WebUiTest {
     }
 
     /**
-     * Only visible rows are rendered, and the last row is reachable. Runs late, because it nearly reaches the limit of
-     * 1,000 queues.
+     * Only visible rows are rendered, and the last row is reachable. Runs late, because its queues slow down the other
+     * tests.
      */
     @Test
     @Order(Integer.MAX_VALUE - 1)
@@ -531,6 +535,53 @@ class WebUiTest {
                 page.close();
             }
         }
+    }
+
+    /** The refused batches are larger than the room that is left, so a single message might still fit. */
+    @Test
+    void queueAtItsShareOfTheHeapIsNamedWithTheRemedy() {
+        try (RaftNode node = RaftNode.builder()
+                        .standalone()
+                        .directory(directory.resolve("small"))
+                        .maxHeapBytes(16 << 20)
+                        .start();
+                HttpAdapter http =
+                        HttpAdapter.builder(node).address("localhost:0").start()) {
+            node.queue("healthy", PayloadCodec.string()).send("a");
+            RaftQueue<String> reminders = node.queue("reminders", PayloadCodec.string());
+            Page page = chromium.open("http://" + http.address() + "/", 1280, ColorScheme.LIGHT);
+            Locator tags = page.locator("table.queues .tag.critical");
+            while (tags.count() == 0) {
+                sendUntilRefused(reminders);
+                page.waitForResponse("**/overview*", () -> {});
+            }
+
+            assertThat(tags).hasText(new String[] {"sends refused"});
+            assertThat(page.locator(".issues li.critical"))
+                    .containsText(Pattern.compile("refused on reminders: .* share of the heap.* add consumers"));
+            assertThat(page.request().get("http://" + http.address() + "/metrics").text())
+                    .contains(
+                            "raftqueue_queue_sends_refused{queue=\"reminders\"} 1",
+                            "raftqueue_queue_sends_refused{queue=\"healthy\"} 0");
+            page.locator(".issues a").first().click();
+            assertThat(page.locator(".heading .tag")).hasText("sends refused");
+            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("/tmp/many/refused.png"))); //X
+
+            reminders.purge();
+            assertThat(page.locator(".heading .tag")).isHidden();
+            page.close();
+        }
+    }
+
+    private static void sendUntilRefused(RaftQueue<String> queue) {
+        assertThatThrownBy(() -> {
+                    for (int batch = 0; batch < 10_000; batch++) {
+                        queue.sendAll(
+                                Collections.nCopies(1_000, "a"),
+                                payload -> SendOptions.none().name(UUID.randomUUID().toString()));
+                    }
+                })
+                .isInstanceOf(OverloadedException.class);
     }
 
     /** Actions that the token does not allow are hidden. */

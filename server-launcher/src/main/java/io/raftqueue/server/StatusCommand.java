@@ -95,7 +95,7 @@ final class StatusCommand implements Callable<Integer> {
         problems(stats, members).forEach(out::println);
         for (JsonNode trouble : troubles) {
             if (trouble.path("kind").asText().equals("leases-refused")) {
-                out.println("leases are refused: there are too many dead letters");
+                out.println("leases are refused: a queue has used up its share of the heap");
             }
         }
         String difference = AccessFiles.difference(client, stats, members);

@@ -2,16 +2,23 @@ package io.raftqueue.spring;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.QueueProvider;
+import io.raftqueue.QueueStats;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
+import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the client or node, independently of the health API, which differs between Spring Boot 3 and 4. */
 final class QueueHealth {
     private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(2);
+    private static final int MAX_NAMED_QUEUES = 10;
 
     private final QueueProvider provider;
     private final QueueConfigurer configurer;
@@ -48,11 +55,11 @@ final class QueueHealth {
     }
 
     /**
-     * Adds the outbox, which readiness does not follow: its problems are those of all instances. They change the status
-     * only once they affect a message, because many applications have an outbox that they never use.
+     * Adds refusals for lack of heap and the outbox, which readiness does not follow: they concern all instances. The
+     * problems of the outbox change the status only once they affect a message, because many applications have an outbox that they never use.
      */
     Report check(@Nullable Outbox outbox) {
-        Report report = check();
+        Report report = withHeapRefusals(check());
         if (!(outbox instanceof JdbcOutbox jdbc)) {
             return report;
         }
@@ -63,6 +70,41 @@ final class QueueHealth {
         Map<String, Object> details = new LinkedHashMap<>(report.details());
         details.put("outbox", problem);
         return new Report(jdbc.isFailing() ? Status.DOWN : report.status(), details);
+    }
+
+    /** The status stays: other queues keep working, and the consumers of this instance may be what drains the queue. */
+    private Report withHeapRefusals(Report report) {
+        if (!(provider instanceof RaftNode node)) {
+            return report;
+        }
+        NodeInternals internals = NodeInternals.of(node);
+        List<QueueStats> queues = node.queues();
+        Map<String, Object> details = new LinkedHashMap<>(report.details());
+        addRefusal(details, "refusedLeases", "new leases", queues, QueueStats::leasesRefused);
+        addRefusal(
+                details,
+                "refusedSends",
+                "sends with a delay, group, priority, name or key",
+                queues,
+                queue -> internals.refusesSends(queue.name()));
+        return new Report(report.status(), details);
+    }
+
+    private static void addRefusal(
+            Map<String, Object> details, String key, String requests, List<QueueStats> queues, Predicate<QueueStats> refused) {
+        List<String> names = queues.stream()
+                .filter(refused)
+                .sorted(Comparator.comparingLong(queue -> -(queue.depth() + queue.leased() + queue.delayed() + queue.dead())))
+                .map(QueueStats::name)
+                .toList();
+        if (!names.isEmpty()) {
+            int named = Math.min(MAX_NAMED_QUEUES, names.size());
+            details.put(
+                    key,
+                    requests + " are refused for lack of heap on " + String.join(", ", names.subList(0, named))
+                            + (named < names.size() ? " and " + (names.size() - named) + " more" : "") + ": "
+                            + QueueMetric.HEAP_REMEDY);
+        }
     }
 
     private static Status checkNode(NodeStatus node, Map<String, Object> details) {

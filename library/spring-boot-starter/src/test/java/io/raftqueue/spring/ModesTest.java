@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.raftqueue.NodeStatus;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.QueueProvider;
 import io.raftqueue.QueueSettings;
 import io.raftqueue.RaftNode;
@@ -14,6 +15,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
 import io.raftqueue.RateLimit;
 import io.raftqueue.Role;
+import io.raftqueue.SendOptions;
 import io.raftqueue.Tls;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
@@ -28,16 +30,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -261,6 +266,28 @@ class ModesTest {
                 "raftqueue.queues.greetings.lease=5m");
         await().until(() -> health(application).details().containsKey("refusedSettings"));
         assertThat(application.getBean(Greetings.class).received.take()).isEqualTo("hello");
+    }
+
+    @Test
+    @Tag("slow")
+    void aQueueAtItsShareOfTheHeapIsNamedInTheHealthDetails(@TempDir Path data) {
+        var application = applications.start(
+                Greetings.class, "raftqueue.directory=" + data, "raftqueue.max-heap=16MB");
+        RaftQueue<String> reminders = application.getBean(QueueProvider.class).queue("reminders", PayloadCodec.string());
+        QueueHealth health = application.getBean(QueueHealth.class);
+
+        await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(1)).ignoreException(OverloadedException.class).until(() -> {
+            if (health.check(null).details().containsKey("refusedSends")) {
+                return true;
+            }
+            reminders.sendAll(Collections.nCopies(1_000, "a"), payload -> SendOptions.none().name(UUID.randomUUID().toString()));
+            return false;
+        });
+
+        await().untilAsserted(() -> assertThat(health.check(null).details().get("refusedSends"))
+                .asString()
+                .contains("on reminders: resume or add consumers"));
+        assertThat(health.check(null).status()).isEqualTo(QueueHealth.Status.UP);
     }
 
     @Test

@@ -369,6 +369,11 @@ public final class ReplicatedNode
     }
 
     @Override
+    public boolean refusesSends(String queue) {
+        return member != null && member.refusesSends(queue);
+    }
+
+    @Override
     public int queueCount() {
         QueueStatsTable table = member == null ? null : member.queueStatsTable();
         return table == null ? -1 : table.size();

@@ -28,7 +28,12 @@ public interface ClusterMember {
         return null;
     }
 
-    /** Whether dead letters make this member refuse leases from the queue. Never blocks. */
+    /** Whether this member refuses sends to the queue that need heap, because it has used up its share. Never blocks. */
+    default boolean refusesSends(String queue) {
+        return false;
+    }
+
+    /** Whether this member refuses new leases from the queue, because it has used up its share of the heap. Never blocks. */
     default boolean refusesLeases(ReplicatedQueueStats queue) {
         return false;
     }

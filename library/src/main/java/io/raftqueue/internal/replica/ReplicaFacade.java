@@ -89,6 +89,10 @@ public final class ReplicaFacade {
         return core.stateWatcher.table();
     }
 
+    public boolean refusesSends(String queue) {
+        return core.heap.refusesSends(queue);
+    }
+
     public boolean refusesLeases(String queue) {
         return core.heap.refusesLeases(queue);
     }

@@ -31,6 +31,11 @@ public interface NodeInternals {
         return null;
     }
 
+    /** Whether the node refuses sends to the queue that need heap, because the queue has used up its share. */
+    default boolean refusesSends(String queue) {
+        return false;
+    }
+
     /** Returns the node's certificates, or null if it does not use TLS. */
     default @Nullable NodeTls tls() {
         return null;

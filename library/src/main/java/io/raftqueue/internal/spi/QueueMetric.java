@@ -19,6 +19,10 @@ public record QueueMetric(String name, String description, Reader reader) {
         double read(QueueStats queue, @Nullable RaftNode node);
     }
 
+    /** What helps a queue that has used up its share of the heap. */
+    public static final String HEAP_REMEDY =
+            "resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap";
+
     public static final List<QueueMetric> ALL = List.of(
             queue("depth", "Ready messages: if it grows, consumers are too slow or not running", QueueStats::depth),
             queue(
@@ -78,9 +82,14 @@ public record QueueMetric(String name, String description, Reader reader) {
                     QueueStats::failed),
             queue(
                     "leases_refused",
-                    "1 if this node refuses leases from the queue because dead letters take too much heap: "
-                            + "requeue or delete some",
+                    "1 if this node refuses new leases from the queue because it has used up its share of the heap: "
+                            + HEAP_REMEDY,
                     queue -> queue.leasesRefused() ? 1 : 0),
+            new QueueMetric(
+                    "raftqueue_queue_sends_refused",
+                    "1 if this node refuses sends to the queue with a delay, group, priority, name or key because it"
+                            + " has used up its share of the heap: " + HEAP_REMEDY,
+                    QueueMetric::sendsRefused),
             queue(
                     "rate_limit",
                     "Deliveries per second that the queue's rateLimit allows, or 0 if it has none: a backlog that drains at this rate needs no more workers",
@@ -107,6 +116,13 @@ public record QueueMetric(String name, String description, Reader reader) {
 
     private static QueueMetric queue(String name, String description, ToDoubleFunction<QueueStats> value) {
         return new QueueMetric("raftqueue_queue_" + name, description, (queue, node) -> value.applyAsDouble(queue));
+    }
+
+    private static double sendsRefused(QueueStats queue, @Nullable RaftNode node) {
+        if (node instanceof NodeInternals internals) {
+            return internals.refusesSends(queue.name()) ? 1 : 0;
+        }
+        return Double.NaN;
     }
 
     public boolean counter() {

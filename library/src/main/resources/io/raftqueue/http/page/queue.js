@@ -9,6 +9,7 @@ import {searchUrl, searchView} from './search.js';
 import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
+import {heapRefusal, updateTag} from './tag.js';
 
 const PAGE_SIZE = 50;
 const SPAN = 15 * 60_000;
@@ -34,6 +35,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   ];
   let points = [];
   const tag = h('span', {class: 'tag'});
+  const refusal = h('p', {class: 'error-text', role: 'status'});
   const facts = h('p', {class: 'facts'});
   const tabs = [...Object.keys(STATES), SEARCH, SETTINGS].map(tabState => {
     const number = h('b', {});
@@ -55,6 +57,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
       h('span', {class: 'gap'}), deleteButton, pause, send),
     notFound,
     h('div', {class: 'charts'}, charts.map(item => item.element)),
+    refusal,
     facts,
     h('nav', {class: 'tabs', 'aria-label': 'Messages by state'}, tabs.map(tab => tab.link)),
     body);
@@ -255,8 +258,10 @@ export function queueView(name, initialState, initialParams, poller, back) {
       points.push({at, sent: stats.in, done: stats.out, ready: stats.ready});
     }
     charts.forEach(item => item.show(points));
-    setText(tag, stats.full ? 'full' : stats.paused ? 'paused' : stats.heldBackBy ? 'held back' : '');
-    setAttr(tag, 'class', stats.full ? 'tag critical' : 'tag');
+    updateTag(tag, stats);
+    // The issues above the view name only the largest of the affected queues.
+    const reported = poller.overview.troubles.some(issue => issue.kind.endsWith('-refused') && issue.queues.includes(name));
+    setText(refusal, reported ? '' : heapRefusal(stats) ?? '');
     setText(pause, stats.paused ? 'Resume' : 'Pause');
     setText(facts, `${bytes(stats.bytes)} waiting`
       + `${stats.ready ? ` · oldest ${duration(parseMillis(stats.oldestAge))}` : ''}`

@@ -2,6 +2,7 @@
 
 import {h, reconcile, setAttr, setText} from './dom.js';
 import {count, duration, parseMillis, pluralize, rate} from './format.js';
+import {updateTag} from './tag.js';
 
 const MARGIN = 12;
 const numberColumn = (name, label, value, text, className) => ({name, label, value, text, className});
@@ -82,8 +83,9 @@ export function queueTable(options) {
     const last = Math.min(matches.length, first + Math.ceil(innerHeight / height) + 2 * MARGIN);
     before.firstChild.style.height = `${first * height}px`;
     after.firstChild.style.height = `${(matches.length - last) * height}px`;
-    reconcile(rows, matches.slice(first, last), queue => queue.name, makeRow, (row, queue) => {
-      setAttr(row, 'aria-rowindex', matches.indexOf(queue) + 2);
+    const visible = matches.slice(first, last);
+    reconcile(rows, visible, queue => queue.name, makeRow, (row, queue) => {
+      setAttr(row, 'aria-rowindex', first + visible.indexOf(queue) + 2);
       updateRow(row, queue);
     });
   }
@@ -114,10 +116,7 @@ function makeRow(queue) {
 }
 
 function updateRow(row, queue) {
-  const state = row.querySelector('.tag');
-  setText(state, queue.full ? 'full' : queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : '');
-  setAttr(state, 'title', queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null);
-  setAttr(state, 'class', queue.full ? 'tag critical' : 'tag');
+  updateTag(row.querySelector('.tag'), queue);
   COLUMNS.slice(1).forEach((column, i) => {
     const value = column.value(queue);
     const cell = row.cells[i + 1];

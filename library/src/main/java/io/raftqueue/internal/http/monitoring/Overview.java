@@ -10,6 +10,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
+import io.raftqueue.internal.spi.NodeInternals;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,7 +61,7 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         }
         // Without a leader nothing can be consumed, so do not report that for every queue.
         issues.addAll(QueueHealth.of(
-                queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime, diagnostics::of));
+                queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime, diagnostics::of, this::refusesSends));
         issues.sort(Comparator.comparing(issue -> !issue.critical()));
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
         JsonText.writeObjects(json, "queues", queues, (out, queue) -> {
@@ -118,6 +119,10 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         }
     }
 
+    private boolean refusesSends(QueueStats queue) {
+        return NodeInternals.of(node).refusesSends(queue.name());
+    }
+
     private void writeQueue(JsonGenerator json, QueueStats queue) throws IOException {
         json.writeStringField("name", queue.name());
         json.writeNumberField("ready", queue.depth());
@@ -132,6 +137,12 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         json.writeNumberField("blocked", queue.blocked());
         json.writeNumberField("failed", queue.failed());
         json.writeBooleanField("paused", queue.settings().paused());
+        if (queue.leasesRefused()) {
+            json.writeBooleanField("leasesRefused", true);
+        }
+        if (refusesSends(queue)) {
+            json.writeBooleanField("sendsRefused", true);
+        }
         String heldBackBy = diagnostics.of(queue).heldBackBy();
         if (heldBackBy != null) {
             json.writeStringField("heldBackBy", heldBackBy);

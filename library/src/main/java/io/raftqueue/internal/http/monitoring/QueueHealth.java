@@ -3,12 +3,14 @@ package io.raftqueue.internal.http.monitoring;
 import io.raftqueue.MessageState;
 import io.raftqueue.QueueStats;
 import io.raftqueue.RateLimit;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,21 +29,30 @@ final class QueueHealth {
      * Returns the issues, most severe first.
      *
      * @param idleTime returns how long a queue has not delivered a message
+     * @param sendsRefused whether sends to a queue are refused for lack of heap
      */
     static List<HealthIssue> of(
             List<QueueStats> queues,
             Function<QueueStats, Duration> idleTime,
-            Function<QueueStats, Diagnosis> diagnosis) {
+            Function<QueueStats, Diagnosis> diagnosis,
+            Predicate<QueueStats> sendsRefused) {
         var found = new ArrayList<HealthIssue>();
         var stopped = AffectedQueues.of(
-                queues.stream().filter(QueueStats::leasesRefused).toList(), QueueStats::dead);
+                queues.stream().filter(QueueStats::leasesRefused).toList(), QueueHealth::messages);
         if (stopped.any()) {
             found.add(stopped.issue(
                     "leases-refused",
                     true,
-                    "Leases are refused on " + stopped.names() + ": " + stopped.count("dead letter")
-                            + " take too much heap, so workers get nothing",
-                    "Requeue or delete dead letters. " + seeErrors(stopped)));
+                    "Leases are refused on " + stopped.names() + ": " + heapCause(stopped) + ", so workers get only retries",
+                    heapRemedy(stopped)));
+        }
+        var refusing = AffectedQueues.of(queues.stream().filter(sendsRefused).toList(), QueueHealth::messages);
+        if (refusing.any()) {
+            found.add(refusing.issue(
+                    "queue-sends-refused",
+                    true,
+                    "Sends with a delay, group, priority, name or key are refused on " + refusing.names() + ": " + heapCause(refusing),
+                    heapRemedy(refusing)));
         }
         found.addAll(diagnosed(queues, diagnosis));
         var full = AffectedQueues.of(queues.stream().filter(QueueHealth::isFull).toList(), QueueStats::depth);
@@ -104,6 +115,20 @@ final class QueueHealth {
                             + heldBack.first().get(0) + "\"."));
         }
         return found;
+    }
+
+    private static long messages(QueueStats queue) {
+        return queue.depth() + queue.leased() + queue.delayed() + queue.dead();
+    }
+
+    private static String heapCause(AffectedQueues queues) {
+        return (queues.first().size() == 1 ? "it has used up its share" : "they have used up their shares")
+                + " of the heap, with " + queues.count("message");
+    }
+
+    private static String heapRemedy(AffectedQueues queues) {
+        return "To free heap, " + QueueMetric.HEAP_REMEDY + ". \"queue errors " + queues.first().get(0)
+                + "\" shows why its messages failed.";
     }
 
     private static HealthIssue unmovable(QueueStats queue, Diagnosis.Unmovable cause) {

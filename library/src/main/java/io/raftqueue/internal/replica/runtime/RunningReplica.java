@@ -371,6 +371,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     }
 
     @Override
+    public boolean refusesSends(String queue) {
+        return core.refusesSends(queue);
+    }
+
+    @Override
     public boolean refusesLeases(ReplicatedQueueStats queue) {
         return core.refusesLeases(queue.name());
     }

@@ -47,7 +47,7 @@ class HealthIssuesTest {
     }
 
     private static List<String> ofQueues(Duration idleTime, QueueStats... queues) {
-        return QueueHealth.of(List.of(queues), queue -> idleTime, queue -> Diagnosis.HEALTHY).stream()
+        return QueueHealth.of(List.of(queues), queue -> idleTime, queue -> Diagnosis.HEALTHY, queue -> false).stream()
                 .map(HealthIssue::description)
                 .toList();
     }
@@ -59,7 +59,21 @@ class HealthIssuesTest {
 
         assertThat(ofQueues(Duration.ZERO, stopped).get(0))
                 .startsWith("Leases are refused on")
-                .contains("orders", "9 dead letters");
+                .contains("orders", "its share of the heap", "14 messages");
+    }
+
+    @Test
+    void refusedSendsNameOnlyTheirQueue() {
+        List<QueueStats> queues = List.of(
+                queue("healthy", 9, 0, 0, defaults -> defaults), queue("reminders", 5, 0, 0, defaults -> defaults));
+
+        assertThat(QueueHealth.of(queues, queue -> Duration.ZERO, queue -> Diagnosis.HEALTHY, queue -> queue.depth() == 5))
+                .singleElement()
+                .satisfies(issue -> {
+                    assertThat(issue.critical()).isTrue();
+                    assertThat(issue.queues()).containsExactly("reminders");
+                    assertThat(issue.remedy()).contains("add consumers", "more heap");
+                });
     }
 
     @Test
@@ -116,10 +130,10 @@ class HealthIssuesTest {
         QueueStats limited = queue("mails", 7, 0, 9_000_000, settings -> settings.rateLimit(RateLimit.parse("1/h")));
         var heldBack = new Diagnosis(null, null, "rateLimit=1/h", null);
 
-        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(59), queue -> heldBack))
+        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(59), queue -> heldBack, queue -> false))
                 .extracting(HealthIssue::description)
                 .containsExactly("mails is held back by rateLimit=1/h: 7 messages waiting");
-        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(62), queue -> heldBack))
+        assertThat(QueueHealth.of(List.of(limited), queue -> Duration.ofMinutes(62), queue -> heldBack, queue -> false))
                 .extracting(HealthIssue::kind)
                 .containsExactly("nobody-takes");
     }

@@ -64,7 +64,7 @@ public final class WorkCommand extends SingleQueueCommand {
     private static final long IDLE_CHECK_MILLIS = 20;
     private static final long HEALTH_CHECK_MILLIS = 2_000;
 
-    /** Ready messages cannot always be leased, as when the cluster has too many dead letters. */
+    /** Ready messages cannot always be leased, as when the queue has used up its share of the heap. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(5);
 
     /** How long a running worker outlasts a rejection of its token, which the rotation of a token file may cause. */

@@ -1,0 +1,18 @@
+// The tag beside a queue's name, in the list and on its page.
+
+import {setAttr, setText} from './dom.js';
+
+/** Returns why the node refuses requests of this queue for lack of heap, with the remedy, or null. */
+export function heapRefusal(queue) {
+  const refused = [queue.leasesRefused && 'new leases', queue.sendsRefused && 'sends with a delay, group, priority, name or key'].filter(Boolean);
+  return refused.length === 0 ? null : `This queue has used up its share of the heap, so ${refused.join(', and ')} are refused. `
+    + 'Resume or add consumers, requeue or delete dead letters, purge the queue, or give all nodes more heap.';
+}
+
+/** Shows the most severe state of the queue. */
+export function updateTag(tag, queue) {
+  const critical = queue.leasesRefused ? 'leases refused' : queue.sendsRefused ? 'sends refused' : queue.full ? 'full' : null;
+  setText(tag, critical ?? (queue.paused ? 'paused' : queue.heldBackBy ? 'held back' : ''));
+  setAttr(tag, 'title', heapRefusal(queue) ?? (queue.heldBackBy ? `Held back by ${queue.heldBackBy}` : null));
+  setAttr(tag, 'class', critical ? 'tag critical' : 'tag');
+}
