@@ -16,6 +16,7 @@ import io.raftqueue.internal.queue.SendingCommand;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -55,6 +56,8 @@ public final class HeapCapacity implements AutoCloseable {
     /** A collection may pause the application, so it is requested only to avoid a rejection, and at most this often. */
     private static final long COLLECTION_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    private static final long REJECTION_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private static final String REMEDY = "It recovers as its messages are acknowledged; or requeue or delete its dead"
             + " letters, purge it, shorten its deduplicationWindow, or give all nodes more heap";
 
@@ -75,6 +78,11 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Whether the JVM's heap is nearly full, and this state takes a significant part of it. */
     private volatile boolean heapShort;
+
+    private record RejectedSend(long bytes, long nanos) {}
+
+    /** The last one of each queue. Sends of that size may keep failing although the smallest would fit. */
+    private final Map<String, RejectedSend> rejectedSends = new ConcurrentHashMap<>();
 
     public HeapCapacity(HeapBudget budget, LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -110,6 +118,7 @@ public final class HeapCapacity implements AutoCloseable {
         heapShort = state.used() > limits.stateInShortHeap() && state.budget().isHeapShort();
         inFlight.add(-appliedBytes);
         appliedBytes = 0;
+        rejectedSends.values().removeIf(send -> nanoTime.getAsLong() - send.nanos() > REJECTION_MEMORY_NANOS);
     }
 
     /** Adds room for the pages that exist twice while a snapshot is written. */
@@ -129,7 +138,8 @@ public final class HeapCapacity implements AutoCloseable {
 
     /** Whether sends that add a tracked message or a key to this queue are rejected. Thread-safe. */
     public boolean refusesSends(String queue) {
-        return isFull(queue, MESSAGE_BYTES, limits.stateForSends());
+        RejectedSend last = rejectedSends.get(queue);
+        return isFull(queue, last == null ? MESSAGE_BYTES : last.bytes(), limits.stateForSends());
     }
 
     private long usedBy(String queue) {
@@ -163,6 +173,9 @@ public final class HeapCapacity implements AutoCloseable {
         boolean drains = leases || command instanceof SendingCommand.AckAndSend;
         String queue = largestTarget(command);
         if (isFull(queue, addedBytes, drains ? limits.stateForLeases() : limits.stateForSends())) {
+            if (!drains) {
+                rejectedSends.put(queue, new RejectedSend(addedBytes, nanoTime.getAsLong()));
+            }
             return leases
                     ? leaseRejection(
                             cause(queue) + ". Its retries are still delivered, and takes still work. " + REMEDY)

@@ -141,6 +141,22 @@ class HeapCapacityTest {
         assertUnharmed("healthy");
     }
 
+    /** A producer of batches is stopped although a single message would still fit. */
+    @Test
+    void refusedBatchIsReportedUntilItFits() {
+        var batch = new SendingCommand.SendEach("q", Collections.nCopies(1_000, delayed()));
+        while (!isRejected(batch)) {
+            apply(batch);
+        }
+        assertThat(isRejected(sendDelayed())).isFalse();
+        assertThat(capacity.refusesSends("q")).isTrue();
+        assertThat(capacity.refusesSends("healthy")).isFalse();
+
+        apply(new Command.DeleteQueue("q"));
+        capacity.refresh(state);
+        assertThat(capacity.refusesSends("q")).isFalse();
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"RETRY", "REJECT"})
     void outageStopsOnlyItsQueue(NackType failure) {
