@@ -551,7 +551,8 @@ class WebUiTest {
             RaftQueue<String> reminders = node.queue("reminders", PayloadCodec.string());
             Page page = chromium.open("http://" + http.address() + "/", 1280, ColorScheme.LIGHT);
             Locator tags = page.locator("table.queues .tag.critical");
-            while (tags.count() == 0) {
+            // A request in flight counts for a moment, so the first refusals may be transient.
+            for (int round = 0; round < 10 && tags.count() == 0; round++) {
                 sendUntilRefused(reminders);
                 page.waitForResponse("**/overview*", () -> {});
             }
@@ -559,13 +560,14 @@ class WebUiTest {
             assertThat(tags).hasText(new String[] {"sends refused"});
             assertThat(page.locator(".issues li.critical"))
                     .containsText(Pattern.compile("refused on reminders: .* share of the heap.* add consumers"));
-            assertThat(page.request().get("http://" + http.address() + "/metrics").text())
+            assertThat(page.request()
+                            .get("http://" + http.address() + "/metrics")
+                            .text())
                     .contains(
                             "raftqueue_queue_sends_refused{queue=\"reminders\"} 1",
                             "raftqueue_queue_sends_refused{queue=\"healthy\"} 0");
             page.locator(".issues a").first().click();
             assertThat(page.locator(".heading .tag")).hasText("sends refused");
-            page.screenshot(new Page.ScreenshotOptions().setPath(Path.of("/tmp/many/refused.png"))); //X
 
             reminders.purge();
             assertThat(page.locator(".heading .tag")).isHidden();
@@ -578,7 +580,8 @@ class WebUiTest {
                     for (int batch = 0; batch < 10_000; batch++) {
                         queue.sendAll(
                                 Collections.nCopies(1_000, "a"),
-                                payload -> SendOptions.none().name(UUID.randomUUID().toString()));
+                                payload -> SendOptions.none()
+                                        .name(UUID.randomUUID().toString()));
                     }
                 })
                 .isInstanceOf(OverloadedException.class);

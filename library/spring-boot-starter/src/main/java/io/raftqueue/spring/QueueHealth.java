@@ -91,10 +91,15 @@ final class QueueHealth {
     }
 
     private static void addRefusal(
-            Map<String, Object> details, String key, String requests, List<QueueStats> queues, Predicate<QueueStats> refused) {
+            Map<String, Object> details,
+            String key,
+            String requests,
+            List<QueueStats> queues,
+            Predicate<QueueStats> refused) {
         List<String> names = queues.stream()
                 .filter(refused)
-                .sorted(Comparator.comparingLong(queue -> -(queue.depth() + queue.leased() + queue.delayed() + queue.dead())))
+                .sorted(Comparator.comparingLong(
+                        queue -> -(queue.depth() + queue.leased() + queue.delayed() + queue.dead())))
                 .map(QueueStats::name)
                 .toList();
         if (!names.isEmpty()) {

@@ -252,9 +252,10 @@ class ModesTest {
     }
 
     @Test
+    @Tag("slow")
     void aQueueBeyondTheLimitOfTheClusterIsReportedAndHoldsUpNoOther() throws Exception {
         RaftNode node = applications.closeLater(RaftNode.temporary());
-        IntStream.range(0, 1_000)
+        IntStream.range(0, 10_000)
                 .mapToObj(n -> node.queue(n == 0 ? "greetings" : "q" + n, PayloadCodec.string())
                         .sendAsync("hello"))
                 .toList()
@@ -271,23 +272,30 @@ class ModesTest {
     @Test
     @Tag("slow")
     void aQueueAtItsShareOfTheHeapIsNamedInTheHealthDetails(@TempDir Path data) {
-        var application = applications.start(
-                Greetings.class, "raftqueue.directory=" + data, "raftqueue.max-heap=16MB");
-        RaftQueue<String> reminders = application.getBean(QueueProvider.class).queue("reminders", PayloadCodec.string());
+        var application = applications.start(Greetings.class, "raftqueue.directory=" + data, "raftqueue.max-heap=16MB");
+        RaftQueue<String> reminders =
+                application.getBean(QueueProvider.class).queue("reminders", PayloadCodec.string());
         QueueHealth health = application.getBean(QueueHealth.class);
 
-        await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(1)).ignoreException(OverloadedException.class).until(() -> {
-            if (health.check(null).details().containsKey("refusedSends")) {
-                return true;
-            }
-            reminders.sendAll(Collections.nCopies(1_000, "a"), payload -> SendOptions.none().name(UUID.randomUUID().toString()));
-            return false;
-        });
+        var report = new AtomicReference<QueueHealth.Report>();
+        await().atMost(Duration.ofMinutes(2))
+                .pollInterval(Duration.ofMillis(1))
+                .ignoreException(OverloadedException.class)
+                .until(() -> {
+                    report.set(health.check(null));
+                    if (report.get().details().containsKey("refusedSends")) {
+                        return true;
+                    }
+                    reminders.sendAll(
+                            Collections.nCopies(1_000, "a"),
+                            payload -> SendOptions.none().name(UUID.randomUUID().toString()));
+                    return false;
+                });
 
-        await().untilAsserted(() -> assertThat(health.check(null).details().get("refusedSends"))
+        assertThat(report.get().details().get("refusedSends"))
                 .asString()
-                .contains("on reminders: resume or add consumers"));
-        assertThat(health.check(null).status()).isEqualTo(QueueHealth.Status.UP);
+                .contains("on reminders: resume or add consumers");
+        assertThat(report.get().status()).isEqualTo(QueueHealth.Status.UP);
     }
 
     @Test

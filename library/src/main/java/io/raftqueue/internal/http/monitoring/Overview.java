@@ -61,7 +61,10 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
         }
         // Without a leader nothing can be consumed, so do not report that for every queue.
         issues.addAll(QueueHealth.of(
-                queues, status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime, diagnostics::of, this::refusesSends));
+                queues,
+                status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime,
+                diagnostics::of,
+                this::refusesSends));
         issues.sort(Comparator.comparing(issue -> !issue.critical()));
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
         JsonText.writeObjects(json, "queues", queues, (out, queue) -> {

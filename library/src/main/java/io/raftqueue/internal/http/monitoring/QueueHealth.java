@@ -43,7 +43,8 @@ final class QueueHealth {
             found.add(stopped.issue(
                     "leases-refused",
                     true,
-                    "Leases are refused on " + stopped.names() + ": " + heapCause(stopped) + ", so workers get only retries",
+                    "Leases are refused on " + stopped.names() + ": " + heapCause(stopped)
+                            + ", so workers get only retries",
                     heapRemedy(stopped)));
         }
         var refusing = AffectedQueues.of(queues.stream().filter(sendsRefused).toList(), QueueHealth::messages);
@@ -51,7 +52,8 @@ final class QueueHealth {
             found.add(refusing.issue(
                     "queue-sends-refused",
                     true,
-                    "Sends with a delay, group, priority, name or key are refused on " + refusing.names() + ": " + heapCause(refusing),
+                    "Sends with a delay, group, priority, name or key are refused on " + refusing.names() + ": "
+                            + heapCause(refusing),
                     heapRemedy(refusing)));
         }
         found.addAll(diagnosed(queues, diagnosis));
@@ -127,8 +129,8 @@ final class QueueHealth {
     }
 
     private static String heapRemedy(AffectedQueues queues) {
-        return "To free heap, " + QueueMetric.HEAP_REMEDY + ". \"queue errors " + queues.first().get(0)
-                + "\" shows why its messages failed.";
+        return "To free heap, " + QueueMetric.HEAP_REMEDY + ". \"queue errors "
+                + queues.first().get(0) + "\" shows why its messages failed.";
     }
 
     private static HealthIssue unmovable(QueueStats queue, Diagnosis.Unmovable cause) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class QueueStatsCache {
     /** More entries than there can be queues, so some of them must be stale. */
-    private static final int EVICTION_THRESHOLD = 2 * QueueState.DEFAULT_MAX_QUEUES;
+    private static final int EVICTION_THRESHOLD = 2 * QueueState.MAX_QUEUES;
 
     private static final long MAX_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
 

@@ -67,7 +67,8 @@ class HealthIssuesTest {
         List<QueueStats> queues = List.of(
                 queue("healthy", 9, 0, 0, defaults -> defaults), queue("reminders", 5, 0, 0, defaults -> defaults));
 
-        assertThat(QueueHealth.of(queues, queue -> Duration.ZERO, queue -> Diagnosis.HEALTHY, queue -> queue.depth() == 5))
+        assertThat(QueueHealth.of(
+                        queues, queue -> Duration.ZERO, queue -> Diagnosis.HEALTHY, queue -> queue.depth() == 5))
                 .singleElement()
                 .satisfies(issue -> {
                     assertThat(issue.critical()).isTrue();
