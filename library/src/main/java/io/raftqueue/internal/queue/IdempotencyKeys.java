@@ -26,6 +26,9 @@ final class IdempotencyKeys {
     /** A queue may use the reserve while it has at most this many times as many keys as remain. */
     private static final int RESERVE_FACTOR = 4;
 
+    /** Keys that expired less long ago are left to the entries that a busy cluster writes anyway. */
+    private static final long OVERDUE_MILLIS = 1_000;
+
     private record Hashed(long queueUid, String key, UUID hash) {}
 
     /** The keys of one queue, each with its send time. */
@@ -126,6 +129,15 @@ final class IdempotencyKeys {
         return Math.min(
                 legacyKeys.size() == 0 ? Long.MAX_VALUE : legacyKeys.firstTime(),
                 byExpiry.isEmpty() ? Long.MAX_VALUE : byExpiry.first().nextExpiry);
+    }
+
+    /** See {@link QueueState#findQueueWithExpiredKeys}. */
+    @Nullable
+    String findQueueWithExpired(long time) {
+        boolean many = size > queues.rules().limits().maxKeyEvictions();
+        return many && !byExpiry.isEmpty() && byExpiry.first().nextExpiry <= time - OVERDUE_MILLIS
+                ? byExpiry.first().queue
+                : null;
     }
 
     /** Evicts expired keys even when no new ones arrive; otherwise every snapshot would contain them. */

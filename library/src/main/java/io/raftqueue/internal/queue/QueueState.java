@@ -320,12 +320,20 @@ public final class QueueState {
     }
 
     /**
-     * Returns a queue with a lease or delay that is due by the given time, or null. The expiry takes effect with the
-     * next batch.
+     * Returns a queue with a lease, delay or TTL that is due by the given time, or with an unfinished purge, or null. The
+     * next batch processes it.
      */
     public @Nullable String findDueQueue(long clusterTime) {
         QueueData due = queues.findDueQueue(clusterTime);
         return due == null ? null : due.name();
+    }
+
+    /**
+     * Returns a queue with expired idempotency keys, or null if there is none or all keys together take little heap. Only
+     * entries evict them, and a send that is rejected for their heap writes none.
+     */
+    public @Nullable String findQueueWithExpiredKeys(long clusterTime) {
+        return queues.findQueueWithExpiredKeys(clusterTime);
     }
 
     /** Returns the current delays of each queue that has any. */

@@ -280,10 +280,16 @@ final class Queues {
         nothingDueBefore = nextDue();
     }
 
-    /** Returns a queue with a lease or delay that is due by the given time, or null. */
+    /** See {@link QueueState#findDueQueue}. */
     @Nullable
     QueueData findDueQueue(long time) {
         return byDue.isEmpty() || byDue.first().indexedDue > time ? null : byDue.first();
+    }
+
+    /** See {@link QueueState#findQueueWithExpiredKeys}. */
+    @Nullable
+    String findQueueWithExpiredKeys(long time) {
+        return sends.keys.findQueueWithExpired(time);
     }
 
     /** Returns the queues that have something due by the given time, the longest overdue first. */

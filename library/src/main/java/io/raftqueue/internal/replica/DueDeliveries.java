@@ -2,6 +2,7 @@ package io.raftqueue.internal.replica;
 
 import io.raftqueue.internal.queue.DeliveryCommand.PassTime;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Expires leases and delays on time. They expire with the first log entry after their deadline; if there is no such
@@ -52,16 +53,20 @@ final class DueDeliveries {
         }
         // One entry expires a limited number of messages; the next entry follows immediately.
         // A rate limit cannot wait for the interval either, or its queue would stay below the rate.
-        boolean more = core.state().findDueQueue(core.state().time()) != null
-                || core.state().awaitsRefill(core.wallClock.millis());
+        boolean more = findDueQueue(core.state().time()) != null || core.state().awaitsRefill(core.wallClock.millis());
         if (expiring.isDone() && (more || now - expiredAt >= EXPIRY_INTERVAL_NANOS)) {
             expiredAt = now;
-            String queue = core.state().findDueQueue(core.wallClock.millis());
+            String queue = findDueQueue(core.wallClock.millis());
             if (queue != null) {
                 expiring.submit(new PassTime(queue), now);
             }
         }
         deadLetters.tick(now);
         cleaner.tick(now);
+    }
+
+    private @Nullable String findDueQueue(long time) {
+        String queue = core.state().findDueQueue(time);
+        return queue != null ? queue : core.state().findQueueWithExpiredKeys(time);
     }
 }
