@@ -86,6 +86,7 @@ final class MessageTable {
     private long bytes;
     private long errors;
     private long errorBytes;
+    private int undelivered;
 
     MessageTable(long queueUid) {
         this.queueUid = queueUid;
@@ -126,6 +127,11 @@ final class MessageTable {
 
     int size() {
         return rows.size();
+    }
+
+    /** Returns the number of messages that were never leased. */
+    int undelivered() {
+        return undelivered;
     }
 
     /** Returns the payload bytes. */
@@ -214,6 +220,7 @@ final class MessageTable {
 
     private void count(TrackedMessage message, int sign) {
         bytes += sign * message.bytes;
+        undelivered += message.entry == 0 ? sign : 0;
         errors += message.errorBody > 0 ? sign : 0;
         errorBytes += (long) sign * message.errorBytes;
     }

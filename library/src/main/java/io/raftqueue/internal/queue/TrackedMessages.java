@@ -18,6 +18,9 @@ final class TrackedMessages {
     private static final int STATE_COUNT = StoredState.values().length;
     private static final long DEAD_TAGS = tags(StoredState.DEAD);
 
+    /** How much wider a row becomes when its message is delivered and fails. */
+    private static final int FAILURE_BYTES = 12;
+
     private final long queueUid;
 
     /** The dead letters. They have their own table, so that a purge can replace the other. */
@@ -86,8 +89,13 @@ final class TrackedMessages {
         return live.logBytes() + dead.logBytes();
     }
 
+    /**
+     * Includes room for failures. Leases of these messages are never rejected, so they must not take more than a third
+     * above this if all fail: that still fits between the heap limit for sends and the end of the reserve.
+     */
     long heapBytes() {
-        return live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
+        long bytes = live.heapBytes() + dead.heapBytes() + deadIds.heapBytes() + groups.heapBytes() + names.heapBytes();
+        return Math.max(bytes, (bytes + (long) FAILURE_BYTES * live.undelivered()) * 3 / 4);
     }
 
     @Nullable

@@ -38,9 +38,9 @@ class LargeBacklogTest {
     /** The limits are those of a 256 MB heap for the capacities in the manual. */
     @ParameterizedTest
     @CsvSource({
-        "delayed, 14",
-        "priority, 14",
-        "groups, 24",
+        "delayed, 17",
+        "priority, 15",
+        "groups, 26",
         "own group, 32",
         "name, 42",
         "key, 46",

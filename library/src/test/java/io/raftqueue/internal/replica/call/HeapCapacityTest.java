@@ -42,7 +42,7 @@ class HeapCapacityTest {
 
     @Test
     void delayedMessagesAreBoundedByHeap() {
-        assertThat(fillWithDelayed("q")).isBetween(15_000, 50_000);
+        assertThat(fillWithDelayed("q")).isBetween(12_000, 50_000);
         assertThat(isRejected(sendDelayed())).isTrue();
         assertThat(isRejected(new Command.Send("q", GROUPED))).isTrue();
         assertThat(isRejected(new Command.Send("q", PLAIN))).isFalse();
@@ -92,7 +92,7 @@ class HeapCapacityTest {
         long free = whole.free();
         capacity = new HeapCapacity(whole.limitedTo(600_000), () -> 0);
 
-        assertThat(fillWithDelayed("q")).isBetween(15_000, 50_000);
+        assertThat(fillWithDelayed("q")).isBetween(12_000, 50_000);
 
         assertThat(whole.free()).as("what is left for other nodes").isLessThan(free - 290_000);
     }
@@ -165,6 +165,28 @@ class HeapCapacityTest {
         assertThat(capacity.refusesLeases("q")).isTrue();
         assertThat(rejection(lease())).hasMessageContainingAll("nothing was leased", "queue q", "dead letters");
         assertThat(isRejected(new Command.Take("q", 1))).isFalse();
+        assertUnharmed("healthy");
+    }
+
+    /** Their leases are never rejected, and a failure widens their rows. */
+    @Test
+    void outageOfAQueueThatIsFullOfRemindersStopsOnlyThatQueue() {
+        fillWithDelayed("q");
+        time = 1_000;
+        while (state.findDueQueue(time) != null) {
+            apply(new DeliveryCommand.PassTime("q"));
+        }
+
+        for (int i = 0; state.stats("q").depth() > 0; i++) {
+            time += 5;
+            var lease = new DeliveryCommand.Lease("q", 4, 0, 0, 7, "worker" + i % 3, false, time);
+            assertThat(isRejected(lease)).isFalse();
+            var leased = (Result.Leased) apply(lease);
+            var error = new MessageBody(new byte[100 + i % 50], "text/plain", Map.of(), 0, null);
+            apply(new DeliveryCommand.Nack("q", leased.queueUid(), deliveries(leased), NackType.REJECT, 0, error));
+        }
+
+        assertThat(state.heapUsage(0).total()).isLessThan(600_000 / 16 * 11);
         assertUnharmed("healthy");
     }
 
