@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The backlog is divided into at most {@link #MAX_BUCKETS} buckets of adjacent messages. Each message has its own
  * {@link BacklogBucket} until there are too many; then adjacent buckets are merged as long as a pair holds at most
  * 1/{@link #BYTE_SHARE} of the waiting bytes. A queue with a byte limit may have up to {@link #MAX_EXACT_BUCKETS}
- * proportionally smaller buckets, as far as {@link BucketBudget} allows.
+ * proportionally smaller buckets, as far as {@link BucketBudget} allows. Among thousands of queues with a backlog it
+ * allows fewer than {@link #MAX_BUCKETS}, and the errors below are proportionally larger.
  *
  * <p>Totals over whole buckets are exact. Takes split only the first bucket, where each message counts as the bucket's
  * average. The error of {@link #bytes} is therefore less than one merged bucket: at most 1/{@link #BYTE_SHARE} of the
@@ -316,7 +317,6 @@ final class Backlog {
 
     /** Marks the positions of these ids as holes. */
     void markHoles(IdRuns ids, LongUnaryOperator position) {
-
         ids.forEach((from, to) -> {
             long end = position.applyAsLong(to);
             for (long at = position.applyAsLong(from); at < end; ) {

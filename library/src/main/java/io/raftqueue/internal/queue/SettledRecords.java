@@ -143,7 +143,6 @@ final class SettledRecords {
         long[] previous = new long[FINGERPRINT];
         Row sent = frozenIds.first();
         for (Row row = frozen.first(); row != null; row = row.next()) {
-
             for (int column = POSITION + 1; column < FINGERPRINT; column++) {
                 out.putSigned(row.get(column) - previous[column]);
                 previous[column] = row.get(column);
