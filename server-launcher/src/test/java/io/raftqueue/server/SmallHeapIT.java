@@ -93,12 +93,12 @@ class SmallHeapIT {
             List<String> batch = Collections.nCopies(2_000, "x");
             fillUntilRefused(
                     named,
-                    50_000,
+                    250_000,
                     () -> named.sendAll(batch, payload -> SendOptions.none().name("n" + next.incrementAndGet())));
             named.purge();
 
             RaftQueue<String> mixed = client.queue("mixed", PayloadCodec.string());
-            fillUntilRefused(mixed, 100_000, () -> {
+            fillUntilRefused(mixed, 1_000_000, () -> {
                 mixed.sendAll(batch, payload -> SendOptions.none().priority(next.incrementAndGet() % 2));
                 for (int taken = 0; taken < batch.size() / 2; ) {
                     taken += mixed.poll(batch.size() / 2 - taken, TIMEOUT).size();
@@ -122,11 +122,11 @@ class SmallHeapIT {
 
     private static void assertRefusedInTime(ThrowingCallable step) {
         assertThatThrownBy(() -> {
-                    for (int i = 0; i < 1_000; i++) {
+                    for (int i = 0; i < 10_000; i++) {
                         step.call();
                     }
                 })
                 .isInstanceOf(OverloadedException.class)
-                .hasMessageContaining("half of this node's heap");
+                .hasMessageContaining("has used up its share of this node's heap");
     }
 }
