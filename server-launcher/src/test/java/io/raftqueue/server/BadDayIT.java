@@ -24,9 +24,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -38,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * reminders fall due {@code -Dbenchmark.due=SECONDS} after the start.
  */
 @Tag("benchmark")
+@Timeout(value = 1, unit = TimeUnit.HOURS)
 final class BadDayIT {
     private enum Kind {
         RETRIES,

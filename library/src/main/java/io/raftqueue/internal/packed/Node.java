@@ -15,6 +15,7 @@ abstract sealed class Node permits Page, Branch {
     private long summary0;
     private long summary1;
     private long summary2;
+    private long summary3;
 
     Node(Object owner) {
         this.owner = owner;
@@ -34,7 +35,12 @@ abstract sealed class Node permits Page, Branch {
     }
 
     final long summary(int number) {
-        return number == 0 ? summary0 : number == 1 ? summary1 : summary2;
+        return switch (number) {
+            case 0 -> summary0;
+            case 1 -> summary1;
+            case 2 -> summary2;
+            default -> summary3;
+        };
     }
 
     final void cacheSummary(int number, long value) {
@@ -42,7 +48,8 @@ abstract sealed class Node permits Page, Branch {
         switch (number) {
             case 0 -> summary0 = value;
             case 1 -> summary1 = value;
-            default -> summary2 = value;
+            case 2 -> summary2 = value;
+            default -> summary3 = value;
         }
     }
 

@@ -123,12 +123,9 @@ public final class PackedTable {
         }
         Page page = (Page) node;
         int at = page.search(key, subkey);
-        for (Row row = new Row(this, page, at < 0 ? ~at : at + skip); row.at < page.size; row.at++) {
-            if (summary == null || summary.matches(summary.ofRow.applyAsLong(row), wanted)) {
-                return row;
-            }
-        }
-        return null;
+        at = at < 0 ? ~at : at + skip;
+        at = summary == null ? at : page.firstMatch(summary, wanted, at);
+        return at < page.size ? new Row(this, page, at) : null;
     }
 
     /** Returns the last row with at most this key, whatever its subkey. */
@@ -173,9 +170,7 @@ public final class PackedTable {
                     value = summary.combine(value, summarize(branch.child(at), summary));
                 }
             } else {
-                for (Row row = new Row(this, (Page) node, 0); row.at < node.size; row.at++) {
-                    value = summary.combine(value, summary.ofRow.applyAsLong(row));
-                }
+                value = ((Page) node).summarize(summary);
             }
             node.cacheSummary(summary.number, value);
         }

@@ -24,7 +24,7 @@ final class Page extends Node {
     private static final int SPARE_ROWS = 8;
 
     /** This object, the headers of its arrays, and padding. */
-    private static final int OVERHEAD_BYTES = 128;
+    private static final int OVERHEAD_BYTES = 136;
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -87,8 +87,50 @@ final class Page extends Node {
         if (width == 0) {
             return bases[column];
         }
-        long code = (long) LONGS.get(data, row * rowBytes + (offsets[column] & 0xFF)) & mask(width);
-        return code == 0 ? 0 : bases[column] + code;
+        return read(row * rowBytes + (offsets[column] & 0xFF), mask(width), bases[column]);
+    }
+
+    private long read(int position, long mask, long base) {
+        long code = (long) LONGS.get(data, position) & mask;
+        return code == 0 ? 0 : base + code;
+    }
+
+    /** Every change is followed by this or {@link #firstMatch}, so both decode the column's format only once. */
+    long summarize(Summary summary) {
+        long previous = get(0, summary.column);
+        long result = summary.of(previous);
+        int width = width(offsets, summary.column);
+        long mask = mask(width);
+        long base = bases[summary.column];
+        int end = width == 0 ? 0 : size * rowBytes;
+        for (int position = offsets[summary.column] & 0xFF; position < end; position += rowBytes) {
+            long value = read(position, mask, base);
+            if (value != previous) {
+                result = summary.combine(result, summary.of(value));
+                previous = value;
+            }
+        }
+        return result;
+    }
+
+    /** Returns the position of the first match from this one on, or the size. The page's summary must match. */
+    int firstMatch(Summary summary, long wanted, int from) {
+        int width = width(offsets, summary.column);
+        if (width == 0) {
+            return from;
+        }
+        long mask = mask(width);
+        long base = bases[summary.column];
+        int offset = offsets[summary.column] & 0xFF;
+        long previous = 0;
+        for (int at = from; at < size; at++) {
+            long value = read(at * rowBytes + offset, mask, base);
+            if ((at == from || value != previous) && summary.matches(summary.of(value), wanted)) {
+                return at;
+            }
+            previous = value;
+        }
+        return size;
     }
 
     private static int width(byte[] offsets, int column) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public final class Row {
     private final PackedTable table;
     private final Page page;
-    int at;
+    private int at;
 
     Row(PackedTable table, Page page, int at) {
         this.table = table;

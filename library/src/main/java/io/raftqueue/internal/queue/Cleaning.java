@@ -83,14 +83,7 @@ final class Cleaning {
         long uid = queue.bodies.secondary.uid();
         long end = bodies[bodies.length - 1] + 1;
         List<StoredMessage> found = new ArrayList<>();
-        for (TrackedMessage message : queue.tracked.withSecondaryBodyBelow(end)) {
-            if (message.bodyQueue == uid && message.body < end) {
-                found.add(new StoredMessage(message.id, uid, message.body));
-            }
-            if (message.errorBody > 0 && message.errorBody < end) {
-                found.add(new StoredMessage(message.id, uid, message.errorBody));
-            }
-        }
+        queue.tracked.forEachSecondaryBodyBelow(end, (id, body) -> found.add(new StoredMessage(id, uid, body)));
         queue.bodies.moved().idsWithBodyBelow(end, queue.range()).forEach(id -> found.add(queue.bodies.locate(id)));
         found.sort(Comparator.comparingLong(StoredMessage::body));
         return found;

@@ -5,7 +5,6 @@ import io.raftqueue.internal.packed.PackedTable;
 import io.raftqueue.internal.packed.Row;
 import io.raftqueue.internal.packed.Summary;
 import io.raftqueue.internal.queue.Recipients.Recipient;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -33,41 +32,53 @@ final class MessageTable {
     private static final int SENT_AT = 3;
     private static final int BODY_QUEUE = 4;
 
-    /** The number of the body minus the id, which is usually constant. */
+    /** The number of a primary body minus the id, which is usually constant. */
     private static final int BODY_OFFSET = 5;
 
-    private static final int UNTIL = 6;
-    private static final int EXPIRES = 7;
+    /** The number of a secondary body, or 0. */
+    private static final int SECONDARY_BODY = 6;
+
+    /** When the lease, delay or TTL expires, or 0. The next two columns leave out a time that is here. */
+    private static final int DUE_AT = 7;
+
+    private static final int UNTIL = 8;
+    private static final int EXPIRES = 9;
 
     /** Plus 1, so that the usual value is 0. */
-    private static final int TIME_TO_LIVE = 8;
+    private static final int TIME_TO_LIVE = 10;
 
-    private static final int GROUP = 9;
-    private static final int DELIVERIES = 10;
-    private static final int ENTRY = 11;
-    private static final int RECIPIENT = 12;
-    private static final int ERROR_BODY = 13;
-    private static final int ERROR_BYTES = 14;
-    private static final int NAME_HIGH = 15;
-    private static final int NAME_LOW = 16;
-    private static final int FIRST_DELIVERY = 17;
-    private static final int COLUMNS = 18;
+    private static final int GROUP = 11;
+    private static final int DELIVERIES = 12;
+    private static final int ENTRY = 13;
+    private static final int RECIPIENT = 14;
+    private static final int ERROR_BODY = 15;
+    private static final int ERROR_BYTES = 16;
+    private static final int NAME_HIGH = 17;
+    private static final int NAME_LOW = 18;
+    private static final int FIRST_DELIVERY = 19;
+    private static final int COLUMNS = 20;
 
     // Flags. Those that vary most come first, so that the column usually takes one byte.
     private static final int STATE_MASK = 7;
     private static final int AVAILABLE = 1 << 3;
     private static final int FENCED = 1 << 4;
     private static final int REDELIVERED = 1 << 5;
-    private static final int SECONDARY_BODY = 1 << 6;
+    private static final int OPEN = 1 << 6;
     private static final int PRIORITY_SHIFT = 7;
     private static final int PRIORITY_MASK = 15;
     private static final int NAMED = 1 << 11;
     private static final int LOST_NAME = 1 << 12;
     private static final int PURGED = 1 << 13;
 
-    private static final Summary TAGS = Summary.union(0, MessageTable::tags);
-    private static final Summary DUE = Summary.minimum(1, MessageTable::dueAt);
-    private static final Summary OLDEST_SECONDARY_BODY = Summary.minimum(2, MessageTable::oldestSecondaryBody);
+    private static final Summary TAGS = Summary.union(0, FLAGS, MessageTable::tags);
+    private static final Summary DUE = Summary.minimum(1, DUE_AT);
+    private static final Summary OLDEST_SECONDARY_BODY = Summary.minimum(2, SECONDARY_BODY);
+    private static final Summary OLDEST_ERROR = Summary.minimum(3, ERROR_BODY);
+
+    /** Receives the number of a body, and the id of its message. */
+    interface BodyVisitor {
+        void body(long id, long body);
+    }
 
     /** An immutable copy of a table. */
     record Frozen(PackedTable rows, List<Recipient> recipients) {
@@ -101,28 +112,22 @@ final class MessageTable {
         return 1L << (FIRST_PRIORITY_TAG + priority);
     }
 
-    private static long tags(Row row) {
-        long flags = row.get(FLAGS);
+    private static long tags(long flags) {
         long state = flags & STATE_MASK;
         int priority = (int) (flags >>> PRIORITY_SHIFT) & PRIORITY_MASK;
         return (1L << state)
                 | ((flags & AVAILABLE) != 0 ? availableTag(priority) : 0)
                 | (state == StoredState.READY.number() && priority == 0 ? READY_WITHOUT_PRIORITY : 0)
-                | ((flags & FENCED) == 0 && row.get(ENTRY) > 0 ? OPEN_DELIVERY : 0);
+                | ((flags & OPEN) != 0 ? OPEN_DELIVERY : 0);
     }
 
-    /** Returns when the lease, delay or TTL of a message that is not a dead letter expires. */
-    private static long dueAt(Row row) {
-        long state = row.get(FLAGS) & STATE_MASK;
-        long until = state == StoredState.READY.number() ? 0 : row.get(UNTIL);
-        long expires = state == StoredState.LEASED.number() ? 0 : row.get(EXPIRES);
-        return Math.min(until > 0 ? until : Long.MAX_VALUE, expires > 0 ? expires : Long.MAX_VALUE);
-    }
-
-    private static long oldestSecondaryBody(Row row) {
-        long body = (row.get(FLAGS) & SECONDARY_BODY) != 0 ? row.get(ID) + row.get(BODY_OFFSET) : Long.MAX_VALUE;
-        long error = row.get(ERROR_BODY);
-        return error > 0 ? Math.min(body, error) : body;
+    private static long dueAt(TrackedMessage message) {
+        return switch (message.state) {
+            case READY -> message.expires;
+            case LEASED -> message.until;
+            case DELAYED -> message.expires > 0 ? Math.min(message.until, message.expires) : message.until;
+            default -> 0;
+        };
     }
 
     int size() {
@@ -184,21 +189,24 @@ final class MessageTable {
         return rows.summarize(DUE);
     }
 
-    /** Returns the message with the lowest id among those that are due at {@link #nextDue}. */
+    /** Returns the message with the lowest id among those that are due at {@link #nextDue}. There must be one. */
     @Nullable
     TrackedMessage firstDue() {
         return decode(rows.firstMatch(DUE, nextDue(), 0));
     }
 
-    /** Returns the messages whose error text or rewritten body has a number below {@code end}. */
-    List<TrackedMessage> withSecondaryBodyBelow(long end) {
-        List<TrackedMessage> found = new ArrayList<>();
-        for (Row row = rows.firstMatch(OLDEST_SECONDARY_BODY, end - 1, 0);
+    /** Reports each rewritten body and error text that has a number below {@code end}. */
+    void forEachSecondaryBodyBelow(long end, BodyVisitor visitor) {
+        forEachBelow(OLDEST_SECONDARY_BODY, SECONDARY_BODY, end, visitor);
+        forEachBelow(OLDEST_ERROR, ERROR_BODY, end, visitor);
+    }
+
+    private void forEachBelow(Summary summary, int column, long end, BodyVisitor visitor) {
+        for (Row row = rows.firstMatch(summary, end - 1, 0);
                 row != null;
-                row = rows.firstMatch(OLDEST_SECONDARY_BODY, end - 1, row.get(ID) + 1)) {
-            found.add(decode(row, recipients.byNumber()));
+                row = rows.firstMatch(summary, end - 1, row.get(ID) + 1)) {
+            visitor.body(row.get(ID), row.get(column));
         }
-        return found;
     }
 
     /** @param stored the message with this id as it is in the table, or null if there is none */
@@ -237,7 +245,7 @@ final class MessageTable {
                 | (message.available ? AVAILABLE : 0)
                 | (message.fenced ? FENCED : 0)
                 | (message.redelivered ? REDELIVERED : 0)
-                | (message.bodyQueue != queueUid ? SECONDARY_BODY : 0)
+                | (message.entry > 0 && !message.fenced ? OPEN : 0)
                 | (message.priority << PRIORITY_SHIFT)
                 | (name != null ? NAMED : 0)
                 | (message.lostName ? LOST_NAME : 0)
@@ -245,9 +253,11 @@ final class MessageTable {
         row[BYTES] = message.bytes;
         row[SENT_AT] = message.sentAtMillis;
         row[BODY_QUEUE] = message.bodyQueue;
-        row[BODY_OFFSET] = message.body - message.id;
-        row[UNTIL] = message.until;
-        row[EXPIRES] = message.expires;
+        row[BODY_OFFSET] = message.bodyQueue == queueUid ? message.body - message.id : 0;
+        row[SECONDARY_BODY] = message.bodyQueue == queueUid ? 0 : message.body;
+        row[DUE_AT] = dueAt(message);
+        row[UNTIL] = message.until == row[DUE_AT] ? 0 : message.until;
+        row[EXPIRES] = message.state == StoredState.READY ? 0 : message.expires;
         row[TIME_TO_LIVE] = message.timeToLive + 1;
         row[GROUP] = message.group;
         row[DELIVERIES] = message.deliveries;
@@ -268,8 +278,9 @@ final class MessageTable {
     private static TrackedMessage decode(Row row, List<Recipient> recipients) {
         long id = row.get(ID);
         int flags = (int) row.get(FLAGS);
-        var message = new TrackedMessage(
-                id, row.get(BODY_QUEUE), id + row.get(BODY_OFFSET), row.get(BYTES), row.get(SENT_AT));
+        long secondary = row.get(SECONDARY_BODY);
+        long body = secondary > 0 ? secondary : id + row.get(BODY_OFFSET);
+        var message = new TrackedMessage(id, row.get(BODY_QUEUE), body, row.get(BYTES), row.get(SENT_AT));
         message.state = StoredState.of(flags & STATE_MASK);
         message.available = (flags & AVAILABLE) != 0;
         message.fenced = (flags & FENCED) != 0;
@@ -278,8 +289,10 @@ final class MessageTable {
         message.name = (flags & NAMED) == 0 ? null : new UUID(row.get(NAME_HIGH), row.get(NAME_LOW));
         message.lostName = (flags & LOST_NAME) != 0;
         message.purged = (flags & PURGED) != 0;
-        message.until = row.get(UNTIL);
-        message.expires = row.get(EXPIRES);
+        boolean ready = message.state == StoredState.READY;
+        long until = row.get(UNTIL);
+        message.until = ready || until != 0 ? until : row.get(DUE_AT);
+        message.expires = row.get(ready ? DUE_AT : EXPIRES);
         message.timeToLive = row.get(TIME_TO_LIVE) - 1;
         message.group = row.get(GROUP);
         message.deliveries = (int) row.get(DELIVERIES);

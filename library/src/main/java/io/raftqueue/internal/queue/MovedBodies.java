@@ -18,7 +18,7 @@ final class MovedBodies {
     private static final int COUNT = 1;
     private static final int FIRST_BODY = 2;
 
-    private static final Summary OLDEST_BODY = Summary.minimum(0, run -> run.get(FIRST_BODY));
+    private static final Summary OLDEST_BODY = Summary.minimum(0, FIRST_BODY);
 
     /** A run may still cover ids that were removed from the range. */
     private final PackedTable runs = PackedTable.withKey();

@@ -122,11 +122,10 @@ final class TrackedMessages {
                 .iterator();
     }
 
-    /** See {@link MessageTable#withSecondaryBodyBelow}. */
-    List<TrackedMessage> withSecondaryBodyBelow(long end) {
-        List<TrackedMessage> found = live.withSecondaryBodyBelow(end);
-        found.addAll(dead.withSecondaryBodyBelow(end));
-        return found;
+    /** See {@link MessageTable#forEachSecondaryBodyBelow}. */
+    void forEachSecondaryBodyBelow(long end, MessageTable.BodyVisitor visitor) {
+        live.forEachSecondaryBodyBelow(end, visitor);
+        dead.forEachSecondaryBodyBelow(end, visitor);
     }
 
     /** Returns the id of the message that this one waits for, or 0 if it is not blocked by its group. */

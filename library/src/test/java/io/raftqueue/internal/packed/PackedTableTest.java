@@ -20,8 +20,8 @@ class PackedTableTest {
     private static final int COLUMNS = 4;
     private static final long[] EXTREMES = {Long.MIN_VALUE, -256, -1, 1, 255, 256, 1L << 56, Long.MAX_VALUE};
 
-    private static final Summary BITS = Summary.union(0, row -> 1L << (row.get(2) & 63));
-    private static final Summary LOWEST = Summary.minimum(1, row -> row.get(3));
+    private static final Summary BITS = Summary.union(0, 2, value -> 1L << (value & 63));
+    private static final Summary LOWEST = Summary.minimum(3, 3);
 
     /** The table grows to three levels and shrinks to nothing, twice. */
     @ParameterizedTest
@@ -67,10 +67,14 @@ class PackedTableTest {
 
     private static void compareSummaries(PackedTable table, NavigableSet<long[]> model, long[] from) {
         assertThat(table.summarize(LOWEST))
-                .isEqualTo(model.stream().mapToLong(row -> row[3]).min().orElse(Long.MAX_VALUE));
-        assertThat(values(table.firstMatch(LOWEST, -1, from[0])))
+                .isEqualTo(model.stream()
+                        .mapToLong(row -> row[3])
+                        .filter(value -> value > 0)
+                        .min()
+                        .orElse(Long.MAX_VALUE));
+        assertThat(values(table.firstMatch(LOWEST, 999_999, from[0])))
                 .isEqualTo(model.tailSet(from).stream()
-                        .filter(row -> row[3] < 0)
+                        .filter(row -> row[3] > 0 && row[3] < 1_000_000)
                         .findFirst()
                         .orElse(null));
         assertThat(values(table.firstMatch(BITS, 1L << 63, from[0])))
@@ -123,9 +127,9 @@ class PackedTableTest {
         PackedTable table = times(100_000);
         long[] read = {0};
         long[] copied = {0};
-        Summary counted = Summary.minimum(0, row -> {
+        Summary counted = Summary.union(0, 3, value -> {
             read[0]++;
-            return row.get(3);
+            return value < 0 ? 1 : 0;
         });
         table.summarize(counted);
         PackedTable frozen = new Image(bytes -> copied[0] += bytes).freeze(table);
@@ -133,7 +137,7 @@ class PackedTableTest {
 
         table.put(77_777, 7, 0, -5);
 
-        assertThat(values(table.firstMatch(counted, 0, 0))).containsExactly(77_777, 7, 0, -5);
+        assertThat(values(table.firstMatch(counted, 1, 0))).containsExactly(77_777, 7, 0, -5);
         assertThat(read[0]).isLessThanOrEqualTo(2 * Page.MAX_ROWS);
         assertThat(copied[0]).isBetween(1L, 4_000L);
         assertThat(values(frozen.find(77_777))).endsWith(77_777);
