@@ -305,7 +305,7 @@ public class InMemoryReplica implements Replica {
             putBacks.incrementAndGet();
         }
         var arrived = new ArrayList<String>();
-        int before = state.allStats().size();
+        int before = stats.size();
         var batch = new CommandBatch(incarnation, 1, index, List.of(command));
         Outcome outcome = state.apply(index, index + ahead, batch, new Changes() {
             @Override
@@ -332,7 +332,7 @@ public class InMemoryReplica implements Replica {
                 }
             }
         });
-        if (state.allStats().size() != before) {
+        if (stats.size() != before) {
             options.listeners().forEach(NodeListener::queuesChanged);
         }
         arrived.forEach(queue -> arrivals.forEach(listener -> listener.accept(queue)));
