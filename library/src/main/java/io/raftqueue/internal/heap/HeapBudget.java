@@ -19,6 +19,7 @@ public final class HeapBudget {
     private final LongSupplier retained;
     private final Runnable collector;
     private final @Nullable HeapBudget whole;
+    private final LargeBatches largeBatches;
     private final AtomicLong used = new AtomicLong();
 
     /**
@@ -42,6 +43,7 @@ public final class HeapBudget {
         this.limits = new MemoryLimits(heap);
         this.retained = retained;
         this.whole = whole;
+        this.largeBatches = whole == null ? new LargeBatches(limits) : whole.largeBatches;
     }
 
     /** Returns a part of this budget for one node, which then behaves as if the heap had at most this size. */
@@ -75,6 +77,10 @@ public final class HeapBudget {
     /** Returns the remaining budget in bytes, which is negative if it is exceeded. */
     public long free() {
         return Math.min(limits.budget() - used.get(), whole == null ? Long.MAX_VALUE : whole.free());
+    }
+
+    public LargeBatches largeBatches() {
+        return largeBatches;
     }
 
     /** Creates a share of the budget for one component. */

@@ -64,7 +64,17 @@ public record MemoryLimits(long heap) {
 
     /** The request bodies in flight on one HTTP server, and as much again for its unread responses. */
     public long httpBodies() {
-        return Math.max(32 * MIB, heap / 8);
+        return Math.min(heap / 4, Math.max(32 * MIB, heap / 8));
+    }
+
+    /** See {@link LargeBatches}. It leaves room for a second copy of each, and for the node itself. */
+    public long largeBatches() {
+        return Math.max(0, heap - 48 * MIB) / 2;
+    }
+
+    /** One batch on a node. It exists in up to three copies, each contiguous, and the next one may be arriving. */
+    public long largestBatch() {
+        return Math.max(heap / 8, (heap - 32 * MIB) / 4);
     }
 
     // Outside the budget, for each node.

@@ -23,6 +23,7 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.net.LimitedWarnings;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Caller;
@@ -216,8 +217,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     private CompletableFuture<Result> proposeSendAll(
             Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor, @Nullable SendMode mode) {
         handle.checkOpen();
-        Command command = sendCommands.all(payloads, optionsFor, mode);
-        return command == null ? CompletableFuture.completedFuture(new Result.SentEach(List.of())) : propose(command);
+        LargeBatches.Batch memory = node.backend.heap().largeBatches().begin();
+        return memory.holdDuring(() -> {
+            Command command = sendCommands.all(payloads, optionsFor, mode, memory);
+            return command == null
+                    ? CompletableFuture.<Result>completedFuture(new Result.SentEach(List.of()))
+                    : propose(command);
+        });
     }
 
     private List<Long> ids(Result result) {

@@ -1,6 +1,9 @@
 package io.raftqueue.internal.node;
 
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.OverloadedException;
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.EncodedMessages;
 import io.raftqueue.internal.queue.MessageBody;
@@ -9,6 +12,7 @@ import io.raftqueue.internal.queue.Scheduling.OnName;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.queue.SendingCommand.SendMode;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.settings.SettingValues;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
@@ -48,14 +52,28 @@ final class SendCommands<T> {
 
     /** Like {@link #one}. Returns null if there are no payloads. */
     @Nullable
-    Command all(Collection<? extends T> batch, Function<? super T, SendOptions> optionsFor, @Nullable SendMode mode) {
+    Command all(
+            Collection<? extends T> batch,
+            Function<? super T, SendOptions> optionsFor,
+            @Nullable SendMode mode,
+            LargeBatches.Batch memory) {
         var all = new EncodedMessages.Collector();
         long bytes = 0;
+        long withHeaders = 0;
+        LargeBatches batches = node.backend.heap().largeBatches();
         for (T payload : batch) {
             int number = all.size() + 1;
             OutgoingMessage sending = outgoing(payload, optionsFor.apply(payload), number, false);
             bytes += sending.message().size();
             payloads.limits.checkBatch(number, bytes);
+            withHeaders += sending.message().size() + sending.message().metadataLength();
+            if (batches.isTooLarge(withHeaders) && !(node.backend instanceof ClientBackend)) {
+                throw new MessageTooLargeException("the batch for queue " + queue + " is too large from message "
+                        + number + " on: " + batches.tooLarge());
+            } else if (!memory.growTo(withHeaders)) {
+                throw new OverloadedException(
+                        "the batch for queue " + queue + " cannot be sent now: " + batches.refusal());
+            }
             all.add(sending);
         }
         return all.size() == 0 ? null : all.toCommand(queue, mode);

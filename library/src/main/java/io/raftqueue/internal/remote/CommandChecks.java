@@ -9,6 +9,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.SendingCommand;
+import io.raftqueue.internal.replica.HeaderSizes;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -76,14 +77,38 @@ public final class CommandChecks {
     }
 
     /** Estimates the message bytes that this command fetches. */
-    public static long estimateBytes(Command command, Function<String, @Nullable ReplicatedQueueStats> known) {
+    public static long estimateBytes(
+            Command command, Function<String, @Nullable ReplicatedQueueStats> known, HeaderSizes headers) {
         long max = maxFetchMessages(command);
         ReplicatedQueueStats stats = max == 0 ? null : known.apply(command.queue());
         if (stats == null || stats.depth() == 0) {
             return 0;
         }
         long one = stats.bytes() / stats.depth();
-        return max == 1 ? one : Math.max(one, Math.min(one * max, maxFetchBytes(command)));
+        long payloads = max == 1 ? one : Math.max(one, Math.min(one * max, maxFetchBytes(command)));
+        return payloads + headers.estimate(command.queue(), max);
+    }
+
+    /** Returns the command, or a copy that fetches fewer messages if their headers may be large. */
+    public static Command limited(Command command, HeaderSizes headers) {
+        if (command instanceof Command.Take take) {
+            int max = headers.limit(take.queue(), take.max(), false);
+            return max == take.max() ? take : new Command.Take(take.queue(), max, take.maxBytes(), take.multiRun());
+        } else if (command instanceof DeliveryCommand.Lease lease) {
+            int max = headers.limit(lease.queue(), lease.max(), true);
+            return max == lease.max()
+                    ? lease
+                    : new DeliveryCommand.Lease(
+                            lease.queue(),
+                            max,
+                            lease.maxBytes(),
+                            lease.leaseMillis(),
+                            lease.secret(),
+                            lease.consumer(),
+                            lease.multiRun(),
+                            lease.epochMillis());
+        }
+        return command;
     }
 
     /** Returns the maximum number of messages that this command fetches. */

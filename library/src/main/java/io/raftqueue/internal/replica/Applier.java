@@ -77,6 +77,7 @@ final class Applier {
             throw incompatibleRelease("the snapshot of entry " + snapshot.index(), e);
         }
         core.stateWatcher.reset(state);
+        core.headerSizes.onSnapshot(core.stateWatcher.all());
         core.restoreMarker.onRecorded(snapshot.term());
     }
 
@@ -149,6 +150,7 @@ final class Applier {
             core.clocks.recordSendTime(
                     core.membership.nameOf(batch.node()), last.body(0).sentAtMillis(), core.now());
         }
+        core.headerSizes.onApplying(batch);
         Outcome outcome = state.apply(entry.index(), entry.time(), batch, core.stateWatcher);
         if (outcome instanceof Outcome.Fenced || outcome instanceof Outcome.Gap) {
             core.forwarded.forget(batch.node(), batch.epoch());

@@ -139,6 +139,11 @@ public interface QueueBackend extends AutoCloseable {
     @Nullable
     MessageBody cachedBody(long bodyQueue, long body);
 
+    /** What this backend knows about large headers. */
+    default HeaderSizes headerSizes() {
+        return HeaderSizes.NONE;
+    }
+
     /** Allows the log to delete the bodies of these messages: the caller has read them or does not want them. */
     default void releaseBodies(Result.Taken taken) {}
 

@@ -101,6 +101,10 @@ public final class ReplicaFacade {
         return core.takes;
     }
 
+    public HeaderSizes headerSizes() {
+        return core.headerSizes;
+    }
+
     public long secret() {
         return core.stateWatcher.secret();
     }

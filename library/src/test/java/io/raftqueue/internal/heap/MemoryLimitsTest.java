@@ -15,7 +15,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryLimitsTest {
     /** Every other limit counts as outside the budget, so that a new one cannot be forgotten here. */
     private static final Set<String> WITHIN_BUDGET = Set.of(
-            "stateInShortHeap", "stateForSends", "stateForLeases", "stateWithReserve", "fetchedMessages", "httpBodies");
+            "stateInShortHeap",
+            "stateForSends",
+            "stateForLeases",
+            "stateWithReserve",
+            "fetchedMessages",
+            "httpBodies",
+            "largeBatches",
+            "largestBatch");
 
     private static Map<String, Long> all(MemoryLimits limits) throws ReflectiveOperationException {
         Map<String, Long> all = new TreeMap<>();

@@ -6,6 +6,7 @@ import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.text.MessageSizes;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -66,7 +67,12 @@ public final class MessageJson {
     }
 
     public static long bytes(List<EncodedMessage> messages) {
-        return messages.stream().mapToLong(message -> message.payload().length).sum();
+        return messages.stream().mapToLong(MessageJson::bytes).sum();
+    }
+
+    /** Returns the approximate memory use of the payload and the headers. */
+    public static long bytes(EncodedMessage message) {
+        return message.payload().length + MessageSizes.headerBytes(message.contentType(), message.headers());
     }
 
     /** Writes the fields of a message and the closing brace. */

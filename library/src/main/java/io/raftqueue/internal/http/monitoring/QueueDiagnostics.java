@@ -7,6 +7,7 @@ import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueueException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.BulkOperations;
 import io.raftqueue.internal.spi.NodeInternals;
@@ -330,7 +331,7 @@ public final class QueueDiagnostics {
         long[] bytes = {0};
         BulkOperations.of(node).scan(node.queue(queue.name(), PayloadCodec.raw()), states, fromId, message -> {
             found.add(Sampled.of(message));
-            bytes[0] += message.message().payload().payload().length;
+            bytes[0] += MessageJson.bytes(message.message().payload());
             return found.size() < limit && bytes[0] < SAMPLE_BYTES;
         });
         return found;

@@ -44,6 +44,10 @@ record ClientRoute(RaftNode node, AccessControl accessControl) {
         if (service == null) {
             throw Problem.NOT_FOUND.reject("this node does not serve Java clients");
         }
+        return call.handleAsBatch(() -> respond(call, service));
+    }
+
+    private CompletableFuture<Response> respond(Call call, ClientService service) {
         ClientRequest.Envelope envelope = ClientRequest.decode(call.takeBody());
         ClientRequest request = envelope.request();
         boolean longPoll = request instanceof ClientRequest.Await || request instanceof ClientRequest.AwaitLease;

@@ -195,7 +195,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
             if (next.isEmpty()) {
                 break;
             }
-            int size = next.get(0).message().payload().payload().length;
+            long size = MessageJson.bytes(next.get(0).message().payload());
             bytes += size;
             if (!messages.isEmpty() && bytes > ResponseMemory.MAX_PAYLOAD_BYTES) {
                 break;

@@ -142,7 +142,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 out.write(',');
             }
             write(out, message, mode);
-            bytes += message.message().payload().payload().length;
+            bytes += MessageJson.bytes(message.message().payload());
             return count < limit && bytes < ResponseMemory.MAX_PAYLOAD_BYTES;
         }
     }

@@ -1,5 +1,7 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.http.ErrorFormat;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -160,6 +163,16 @@ public final class Call implements AuthContext {
         byte[] taken = body;
         body = NOTHING;
         return taken;
+    }
+
+    /** Runs a handler that keeps the body until it responds, if the heap has room for another large batch. */
+    public CompletableFuture<Response> handleAsBatch(Supplier<CompletableFuture<Response>> handler) {
+        LargeBatches batches = HeapBudget.ofThisProcess().largeBatches();
+        LargeBatches.Batch batch = batches.begin();
+        if (!batch.growTo(body.length)) {
+            throw Problem.OVERLOADED.reject(batches.refusal());
+        }
+        return batch.holdDuring(handler);
     }
 
     @Override

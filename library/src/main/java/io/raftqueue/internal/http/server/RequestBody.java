@@ -1,5 +1,7 @@
 package io.raftqueue.internal.http.server;
 
+import io.raftqueue.internal.heap.HeapBudget;
+import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.undertow.connector.PooledByteBuffer;
@@ -205,9 +207,11 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
             int newCapacity = hasDeclaredLength && size + incoming >= maxCapacity / TRUSTED_FRACTION
                     ? maxCapacity
                     : Math.min(maxCapacity, Math.max(size + incoming, 2 * bytes.length));
-            if (!memory.reserve(capacity, newCapacity)) {
-                end(() -> outcome.onRejected(Problem.OVERLOADED.response(
-                        "too many large bodies are in flight on this node: retry, or use another node")));
+            Response refusal = reserve(newCapacity, hasDeclaredLength ? maxCapacity : size + incoming);
+            if (refusal != null) {
+                bytes = NOTHING;
+                release(); // at once, or competing bodies would all be refused
+                end(() -> outcome.onRejected(refusal));
                 return false;
             }
             capacity = newCapacity;
@@ -216,6 +220,20 @@ final class RequestBody implements ChannelListener<StreamSourceChannel> {
         buffer.get(bytes, size, incoming);
         size += incoming;
         return true;
+    }
+
+    /** Reserves memory for a body of at least this length to grow. Returns the response if there is none. */
+    private @Nullable Response reserve(int newCapacity, int minLength) {
+        LargeBatches batches = HeapBudget.ofThisProcess().largeBatches();
+        if (batches.isTooLarge(minLength)) {
+            return Problem.TOO_LARGE.response(batches.tooLarge());
+        } else if (!batches.admits(newCapacity)) {
+            return Problem.OVERLOADED.response(batches.refusal());
+        }
+        return memory.reserve(capacity, newCapacity)
+                ? null
+                : Problem.OVERLOADED.response(
+                        "too many large bodies are in flight on this node: retry, or use another node");
     }
 
     /** Releases the memory reserved for the body. */

@@ -8,7 +8,7 @@ import io.raftqueue.internal.http.Problem;
  * client has received them. A request is rejected if other responses have exhausted the budget. Thread-safe.
  */
 public final class ResponseMemory {
-    /** The maximum total payload bytes of a response, unless it has only one message. */
+    /** The maximum total size of the messages in a response, unless it has only one message. */
     public static final long MAX_PAYLOAD_BYTES = 4 << 20;
 
     /** Messages are retained alongside the response, because they may have to be returned. */

@@ -99,7 +99,8 @@ final class ReceiveAction {
             }
             call.responseMemory()
                     .take(messages.stream()
-                            .mapToLong(message -> message.body().size())
+                            .mapToLong(message ->
+                                    message.body().size() + message.body().metadataLength())
                             .sum());
             var decoder = new MessageDecoder(queue, fifo, () -> Identifiers.region(call), request.parameters());
             Response response = request.response(new Struct()

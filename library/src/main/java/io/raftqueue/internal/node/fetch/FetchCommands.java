@@ -3,6 +3,8 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.HeaderSizes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +52,8 @@ final class FetchCommands {
      */
     boolean submit(Fetch fetch, int wanted, long available, long availableBytes, WaitingCallers callers) {
         boolean bounded = consumers.backend.formatLevel() >= boundedLevel;
-        int requested = bounded ? wanted : (int) Math.min(wanted, available);
+        HeaderSizes headers = consumers.backend.headerSizes();
+        int requested = headers.limit(queue, bounded ? wanted : (int) Math.min(wanted, available), mode.leases());
         long singleMessageBytes = Math.max(1, Math.min(consumers.maxMessageBytes, availableBytes));
         long allMessagesBytes = requested > available ? MAX_BYTES : Math.min(MAX_BYTES, availableBytes);
         long maxBytes = requested == 1 ? singleMessageBytes : Math.max(singleMessageBytes, allMessagesBytes);
@@ -58,7 +61,9 @@ final class FetchCommands {
         if (bytes == 0) {
             return false;
         }
-        fetch.bytes = bytes;
+        long headerBytes = headers.estimate(queue, requested);
+        consumers.memory.add(headerBytes);
+        fetch.bytes = bytes + headerBytes;
         fetch.messages =
                 bounded || bytes >= availableBytes ? requested : (int) Math.min(requested, bytes / singleMessageBytes);
         long limit = bounded && fetch.messages > 1 ? bytes : 0;
@@ -103,10 +108,15 @@ final class FetchCommands {
             return;
         }
         List<FetchedMessage> cached = FetchedMessage.Run.count(runs) <= MAX_INLINE_READS
-                ? FetchedMessage.read(queue, runs, consumers.backend, false)
+                ? FetchedMessage.read(queue, runs, consumers.backend, false, List.of())
                 : List.of();
         if (cached.isEmpty()) {
-            consumers.readers.execute(() -> callback.accept(FetchedMessage.read(queue, runs, consumers.backend, true)));
+            consumers.readers.execute(() -> {
+                List<FetchedMessage> excess = new ArrayList<>();
+                List<FetchedMessage> messages = FetchedMessage.read(queue, runs, consumers.backend, true, excess);
+                consumers.putBack(excess, returned -> {}); // first, so that the caller's next fetch follows it
+                callback.accept(messages);
+            });
         } else {
             callback.accept(cached);
         }

@@ -4,6 +4,8 @@ import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.ClientBackend;
+import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -95,42 +97,53 @@ public record FetchedMessage(
      * Reads the messages. Must be called promptly, because the log retains removed messages only briefly.
      *
      * @param blocking whether to read from disk; if false, the list is empty unless all bodies are cached
+     * @param excess receives the leased messages that a member does not read, because of the limit for headers
      */
-    static List<FetchedMessage> read(String queue, List<Run> runs, QueueBackend backend, boolean blocking) {
+    static List<FetchedMessage> read(
+            String queue, List<Run> runs, QueueBackend backend, boolean blocking, List<FetchedMessage> excess) {
         var messages = new ArrayList<FetchedMessage>(Run.count(runs));
+        var tally = new HeaderSizes.Tally();
         for (Run run : runs) {
-            if (!read(queue, run, backend, blocking, messages)) {
-                return List.of();
+            Result.Taken taken = run.locations();
+            // A client has already received all bodies.
+            boolean releasable = blocking && run.lease() != null && !(backend instanceof ClientBackend);
+            for (int i = 0; i < taken.count(); i++) {
+                if (releasable && tally.isFull()) {
+                    excess.add(
+                            new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, null, null, run.lease()));
+                    continue;
+                }
+                FetchedMessage message = readOne(queue, run, i, backend, blocking);
+                MessageBody body = message.body();
+                if (body != null) {
+                    tally.add(body);
+                } else if (!blocking) {
+                    return List.of();
+                }
+                messages.add(message);
             }
         }
+        backend.headerSizes().onFetched(queue, tally);
         runs.forEach(run -> backend.releaseBodies(run.locations()));
         return messages;
     }
 
-    private static boolean read(
-            String queue, Run run, QueueBackend backend, boolean blocking, List<FetchedMessage> messages) {
+    private static FetchedMessage readOne(String queue, Run run, int position, QueueBackend backend, boolean blocking) {
         Result.Taken taken = run.locations();
-        for (int i = 0; i < taken.count(); i++) {
-            long at = taken.firstBody() + i;
-            MessageBody body = null;
-            Throwable unreadable = null;
-            try {
-                body = blocking ? backend.body(taken.bodyQueue(), at) : backend.cachedBody(taken.bodyQueue(), at);
-            } catch (RuntimeException | Error e) { // such as OutOfMemoryError; later messages must not be stuck
-                unreadable = e;
-            }
-            if (body == null && !blocking) {
-                return false;
-            }
-            messages.add(
-                    new FetchedMessage(queue, taken.queueUid(), taken.firstId() + i, body, unreadable, run.lease()));
+        long at = taken.firstBody() + position;
+        MessageBody body = null;
+        Throwable unreadable = null;
+        try {
+            body = blocking ? backend.body(taken.bodyQueue(), at) : backend.cachedBody(taken.bodyQueue(), at);
+        } catch (RuntimeException | Error e) { // such as OutOfMemoryError; later messages must not be stuck
+            unreadable = e;
         }
-        return true;
+        return new FetchedMessage(queue, taken.queueUid(), taken.firstId() + position, body, unreadable, run.lease());
     }
 
-    /** Returns the approximate memory use in bytes. */
+    /** Returns the approximate memory use of the payload and the headers, in bytes. */
     public int size() {
-        return body == null ? 0 : body.payload().length;
+        return body == null ? 0 : body.size() + (int) HeaderSizes.of(body);
     }
 
     static long size(List<FetchedMessage> messages) {

@@ -9,7 +9,7 @@ public interface HeldMessage {
     /** Distinguishes its queue from earlier ones of the same name. */
     long queueUid();
 
-    /** The size of its payload in bytes. */
+    /** The size of its payload and headers in bytes. */
     int size();
 
     /** The number of deliveries, including this one. */

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 final class Prefetch {
     static final int MAX_MESSAGES = 2_000;
 
-    /** The approximate heap use of a buffered message apart from its payload. */
+    /** The approximate heap use of a buffered message apart from its payload and headers. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
     /** Each handled message opens the window by this many, so it grows eightfold per round trip. */
@@ -122,9 +122,9 @@ final class Prefetch {
         this.maxBytes = maxBytes;
     }
 
-    /** Records the average payload size of a response. The estimate rises at once and falls gradually. */
-    void onMessageSize(long payloadBytes) {
-        long bytes = payloadBytes + MESSAGE_OVERHEAD_BYTES;
+    /** Records the average message size of a response. The estimate rises at once and falls gradually. */
+    void onMessageSize(long averageBytes) {
+        long bytes = averageBytes + MESSAGE_OVERHEAD_BYTES;
         messageBytes = Math.max(bytes, (3 * messageBytes + bytes) / 4);
     }
 

@@ -38,7 +38,7 @@ final class Run<M extends HeldMessage> {
     /** How many more messages the batch can hold. */
     int room;
 
-    /** The total payload size of the messages that were added. */
+    /** The total size of the messages that were added. */
     long bytes;
 
     Run(M first, int room, boolean prefetched, long now) {

@@ -25,6 +25,7 @@ import io.raftqueue.internal.remote.CommandChecks;
 import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.remote.ServerInfo;
 import io.raftqueue.internal.replica.ClientBackend;
+import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.call.CallFuture;
 import io.raftqueue.internal.replica.call.OpenCall;
 import io.raftqueue.internal.replica.call.OpenCalls;
@@ -79,6 +80,8 @@ public final class RemoteReplica implements ClientBackend {
     private final Servers servers;
     private final QueueStatsCache queues = new QueueStatsCache();
     private final BodyCache bodies = new BodyCache(MemoryLimits.ofThisProcess().browsedBodies());
+    private final HeaderSizes headerSizes =
+            new HeaderSizes(queues::stats, heap.budget().heap());
     private final Supervisor supervisor;
     private volatile Requests requests;
     private volatile List<Future<?>> periodicTasks;
@@ -252,7 +255,11 @@ public final class RemoteReplica implements ClientBackend {
             return CompletableFuture.failedFuture(RequestSender.needsUpgrade(describeState()));
         }
         var call = new CommandCall(
-                command, CommandChecks.estimateBytes(command, queues::stats), late, deadlineNanos, clock.nanoTime());
+                command,
+                CommandChecks.estimateBytes(command, queues::stats, headerSizes),
+                late,
+                deadlineNanos,
+                clock.nanoTime());
         try {
             enqueue(call);
         } catch (VirtualMachineError e) {
@@ -456,6 +463,11 @@ public final class RemoteReplica implements ClientBackend {
     @Override
     public @Nullable MessageBody cachedBody(long bodyQueue, long body) {
         return bodies.received(bodyQueue, body);
+    }
+
+    @Override
+    public HeaderSizes headerSizes() {
+        return headerSizes;
     }
 
     @Override

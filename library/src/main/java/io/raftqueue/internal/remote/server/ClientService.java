@@ -159,7 +159,7 @@ public final class ClientService {
         }
         long all = 0;
         for (Command command : apply.batch().commands()) {
-            all += CommandChecks.estimateBytes(command, backend::queueStats);
+            all += CommandChecks.estimateBytes(command, backend::queueStats, backend.headerSizes());
         }
         return all;
     }
@@ -224,16 +224,17 @@ public final class ClientService {
             String queue, CompletableFuture<QueueBackend.Messages> listing) {
         return listing.thenApplyAsync(
                 found -> {
-                    List<Body> bodies = new ArrayList<>();
+                    var reader = new FetchedBodies(backend, true);
+                    List<Body> bodies = reader.bodies;
                     long size = 0;
                     for (StoredMessage message : found.messages()) {
                         if (size > MAX_BROWSE_BYTES) {
                             break;
                         }
                         int before = bodies.size();
-                        responses.read(message.bodyQueue(), message.body(), true, bodies);
+                        reader.read(message.bodyQueue(), message.body());
                         if (message.errorQueue() != 0) {
-                            responses.read(message.errorQueue(), message.errorBody(), true, bodies);
+                            reader.read(message.errorQueue(), message.errorBody());
                         }
                         for (Body body : bodies.subList(before, bodies.size())) {
                             size += body.bytes().length;
@@ -252,14 +253,15 @@ public final class ClientService {
         return backend.messages(request.queue(), EnumSet.allOf(StoredState.class), request.id(), 1)
                 .thenApplyAsync(
                         found -> {
-                            List<Body> bodies = new ArrayList<>();
+                            var reader = new FetchedBodies(backend, true);
+                            List<Body> bodies = reader.bodies;
                             for (StoredMessage message : found.messages()) {
                                 boolean itself =
                                         message.bodyQueue() == request.bodyQueue() && message.body() == request.body();
                                 boolean error = message.errorQueue() == request.bodyQueue()
                                         && message.errorBody() == request.body();
                                 if (message.id() == request.id() && (itself || error)) {
-                                    responses.read(request.bodyQueue(), request.body(), true, bodies);
+                                    reader.read(request.bodyQueue(), request.body());
                                 }
                             }
                             return responses.browsed(List.of(), bodies, null);

@@ -150,9 +150,10 @@ final class ClientWrites {
                 new ClientCommand(request.session(), request.request(), 0, supported(request.lease())));
     }
 
-    /** Takes and leases must keep working during a rolling upgrade. */
+    /** Takes and leases must fit into memory, and keep working during a rolling upgrade. */
     private Command supported(Command command) {
-        return backend.acceptsOptionalParts() ? command : command.withoutOptionalParts();
+        Command limited = CommandChecks.limited(command, backend.headerSizes());
+        return backend.acceptsOptionalParts() ? limited : limited.withoutOptionalParts();
     }
 
     CompletableFuture<ProtocolResponse> fence(ClientRequest.Fence request, ClientPermissions permissions) {

@@ -2,7 +2,6 @@ package io.raftqueue.internal.remote.server;
 
 import io.raftqueue.NodeStatus;
 import io.raftqueue.Role;
-import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
@@ -102,12 +101,15 @@ final class Responses {
                     commands.get(i).whenComplete((result, failure) -> outcomes.complete(position, result, failure));
         }
         return outcomes.all.thenCompose(done -> {
-            List<Body> cached = bodies(outcomes, false);
+            List<Body> cached = bodies(queues, outcomes, false);
             return cached != null
                     ? CompletableFuture.completedFuture(applied(queues, outcomes, cached, waitedMillis))
                     : CompletableFuture.supplyAsync(
                             () -> applied(
-                                    queues, outcomes, Objects.requireNonNull(bodies(outcomes, true)), waitedMillis),
+                                    queues,
+                                    outcomes,
+                                    Objects.requireNonNull(bodies(queues, outcomes, true)),
+                                    waitedMillis),
                             readers);
         });
     }
@@ -177,44 +179,22 @@ final class Responses {
                 messages);
     }
 
-    /** Returns the fetched bodies, or null if {@code blocking} is false and one of them is not cached. */
-    private @Nullable List<Body> bodies(Outcomes outcomes, boolean blocking) {
-        List<Body> bodies = new ArrayList<>();
-        for (Result result : outcomes.results) {
-            for (Result part : result == null ? List.<Result>of() : result.parts()) {
-                boolean complete = true;
-                if (part instanceof Result.Taken taken) {
-                    complete = read(taken.bodyQueue(), taken.firstBody(), taken.count(), blocking, bodies);
-                } else if (part instanceof Result.Leased leased) {
-                    complete = read(leased.bodyQueue(), leased.firstBody(), leased.count(), blocking, bodies);
-                }
-                if (!complete) {
+    /**
+     * Returns the fetched bodies, and shortens the results to them. Returns null if {@code blocking} is false and that
+     * requires blocking.
+     */
+    private @Nullable List<Body> bodies(List<String> queues, Outcomes outcomes, boolean blocking) {
+        var reader = new FetchedBodies(backend, blocking);
+        for (int i = 0; i < queues.size(); i++) {
+            Result result = outcomes.results[i];
+            if (result != null) {
+                Result delivered = reader.readAll(queues.get(i), result);
+                if (delivered == null) {
                     return null;
                 }
+                outcomes.results[i] = delivered;
             }
         }
-        return bodies;
-    }
-
-    private boolean read(long queue, long first, int count, boolean blocking, List<Body> to) {
-        for (long body = first; body < first + count; body++) {
-            if (!read(queue, body, blocking, to) && !blocking) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /** Returns false if the body is unavailable. An unreadable body is omitted. */
-    boolean read(long queue, long body, boolean blocking, List<Body> to) {
-        try {
-            var found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
-            if (found != null) {
-                to.add(new Body(queue, body, MessageCodec.encode(found)));
-            }
-            return found != null;
-        } catch (RuntimeException gone) {
-            return false; // the client reports this when the body is accessed
-        }
+        return reader.bodies;
     }
 }

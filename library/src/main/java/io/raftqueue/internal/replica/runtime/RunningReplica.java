@@ -25,6 +25,7 @@ import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredState;
+import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.ReplicaEvents;
 import io.raftqueue.internal.replica.ReplicaFacade;
 import io.raftqueue.internal.replica.TakeLedger;
@@ -414,6 +415,11 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     public @Nullable MessageBody cachedBody(long queueUid, long id) {
         byte[] stored = stack.log.cachedBody(queueUid, id);
         return stored == null ? null : MessageCodec.decode(stored);
+    }
+
+    @Override
+    public HeaderSizes headerSizes() {
+        return core.headerSizes();
     }
 
     @Override

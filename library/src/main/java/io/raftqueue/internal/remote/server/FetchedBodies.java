@@ -1,0 +1,111 @@
+package io.raftqueue.internal.remote.server;
+
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.MessageCodec;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.remote.ProtocolResponse.Body;
+import io.raftqueue.internal.replica.HeaderSizes;
+import io.raftqueue.internal.replica.QueueBackend;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the bodies for one response to a client. Not thread-safe. */
+final class FetchedBodies {
+    final List<Body> bodies = new ArrayList<>();
+    private final QueueBackend backend;
+    private final boolean blocking;
+
+    /** @param blocking whether it may read from disk */
+    FetchedBodies(QueueBackend backend, boolean blocking) {
+        this.backend = backend;
+        this.blocking = blocking;
+    }
+
+    /**
+     * Reads the bodies of a result. Leased messages beyond the limit for headers are released instead.
+     *
+     * @return the result for the client, or null if that requires blocking
+     */
+    @Nullable
+    Result readAll(String queue, Result result) {
+        var tally = new HeaderSizes.Tally();
+        List<Result> parts = result.parts();
+        for (int i = 0; i < parts.size(); i++) {
+            if (parts.get(i) instanceof Result.Taken taken) {
+                for (int n = 0; n < taken.count(); n++) {
+                    if (!tryRead(taken.bodyQueue(), taken.firstBody() + n, tally)) {
+                        return null;
+                    }
+                }
+            } else if (parts.get(i) instanceof Result.Leased leased) {
+                for (int n = 0; n < leased.count(); n++) {
+                    if (tally.isFull()) {
+                        backend.headerSizes().onFetched(queue, tally);
+                        return cut(queue, parts, i, n);
+                    } else if (!tryRead(leased.bodyQueue(), leased.firstBody() + n, tally)) {
+                        return null;
+                    }
+                }
+            }
+        }
+        backend.headerSizes().onFetched(queue, tally);
+        return result;
+    }
+
+    /** Returns false if the work must move to a thread that may block. */
+    private boolean tryRead(long queue, long body, HeaderSizes.Tally tally) {
+        MessageBody found = read(queue, body);
+        if (found != null) {
+            tally.add(found);
+        }
+        return blocking || (found != null && !tally.isFull());
+    }
+
+    /** Returns null if the body is unavailable. It is then omitted. */
+    @Nullable
+    MessageBody read(long queue, long body) {
+        try {
+            MessageBody found = blocking ? backend.body(queue, body) : backend.cachedBody(queue, body);
+            if (found != null) {
+                bodies.add(new Body(queue, body, MessageCodec.encode(found)));
+            }
+            return found;
+        } catch (RuntimeException gone) {
+            return null; // the client reports this when the body is accessed
+        }
+    }
+
+    /** Returns the lease up to a message of one of its parts, and releases the messages from that one on. */
+    private Result cut(String queue, List<Result> parts, int part, int message) {
+        List<Result> kept = new ArrayList<>(parts.subList(0, part));
+        Result.Leased split = (Result.Leased) parts.get(part);
+        if (message > 0) {
+            kept.add(new Result.Leased(
+                    split.queueUid(),
+                    split.firstId(),
+                    message,
+                    split.bodyQueue(),
+                    split.firstBody(),
+                    split.deliveryCount(),
+                    split.entry(),
+                    split.leaseMillis(),
+                    split.firstDeliveredAtMillis()));
+        }
+        List<DeliveryCommand.Delivery> excess = new ArrayList<>();
+        for (int i = part; i < parts.size(); i++) {
+            Result.Leased leased = (Result.Leased) parts.get(i);
+            for (int n = i == part ? message : 0; n < leased.count(); n++) {
+                excess.add(new DeliveryCommand.Delivery(leased.firstId() + n, leased.entry()));
+            }
+        }
+        for (int from = 0; from < excess.size(); from += DeliveryCommand.MAX_DELIVERIES) {
+            var some = excess.subList(from, Math.min(excess.size(), from + DeliveryCommand.MAX_DELIVERIES));
+            var release =
+                    new DeliveryCommand.Nack(queue, split.queueUid(), some, DeliveryCommand.NackType.RELEASE, -1, null);
+            var unused = backend.submit(release, ClientService.deadline(backend)); // if it fails, the leases expire
+        }
+        return Result.Runs.of(kept);
+    }
+}

@@ -1,0 +1,181 @@
+package io.raftqueue.internal.replica;
+
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.CommandBatch;
+import io.raftqueue.internal.queue.EncodedMessages;
+import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.text.MessageSizes;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node or client knows about the queues whose messages have large headers. The byte limit of a take or lease
+ * counts only payloads, so fetches from these queues ask for fewer messages, and reserve memory for the headers.
+ *
+ * <p>A member learns from every entry that it applies. It has not seen the messages of a snapshot, so it takes only as
+ * many of them at once as it could hold if all had the largest headers. Leases need no such caution, because their
+ * excess can be released unread: see {@link Tally}. Thread-safe.
+ */
+public final class HeaderSizes {
+    /** The limit for the headers of one fetch. */
+    private static final long MAX_FETCH_BYTES = 4 << 20;
+
+    /** Headers up to this size cannot exceed the limit, even in the largest fetch. */
+    private static final long NEGLIGIBLE_BYTES = 4 << 10;
+
+    /** The number of messages that are within the limit even if their headers have the maximum length. */
+    private static final int SAFE_MESSAGES = (int) (MAX_FETCH_BYTES / MessageBody.MAX_METADATA_LENGTH);
+
+    private static final int MIN_SWEEP_SIZE = 1_024;
+
+    /** Knows of no large headers and learns nothing. */
+    static final HeaderSizes NONE = new HeaderSizes(queue -> null, Long.MAX_VALUE);
+
+    /**
+     * Describes the messages of a queue with ids below {@code nextId}.
+     *
+     * @param uid 0 if the queue is about to be created
+     * @param largest the largest headers of one message
+     * @param total the sum of the large headers
+     */
+    private record Note(long uid, long nextId, long largest, long total) {
+        boolean isCurrent(ReplicatedQueueStats stats) {
+            ReplicatedQueueStats.Deliveries held = stats.deliveries();
+            return (uid == 0 || stats.uid() == uid)
+                    && (stats.headId() < nextId || held.delayed() > 0 || held.blocked() > 0 || held.prioritized() > 0);
+        }
+
+        Note plus(Note later) {
+            return uid != 0 && later.uid != uid
+                    ? later
+                    : new Note(
+                            later.uid,
+                            Math.max(nextId, later.nextId),
+                            Math.max(largest, later.largest),
+                            total + later.total);
+        }
+    }
+
+    private final Function<String, @Nullable ReplicatedQueueStats> stats;
+    private final int maxUnseenMessages;
+    private final Map<String, Note> large = new ConcurrentHashMap<>();
+    private final Map<String, Note> unseen = new ConcurrentHashMap<>();
+    private volatile int sweepAt = MIN_SWEEP_SIZE;
+
+    /** @param heap the maximum heap size */
+    public HeaderSizes(Function<String, @Nullable ReplicatedQueueStats> stats, long heap) {
+        this.stats = stats;
+        this.maxUnseenMessages =
+                (int) Math.min(Integer.MAX_VALUE, Math.max(SAFE_MESSAGES, heap / 16 / MessageBody.MAX_METADATA_LENGTH));
+    }
+
+    /** Returns the approximate heap use of a decoded message's headers. */
+    public static long of(MessageBody message) {
+        return MessageSizes.headerBytes(message.contentType(), message.headers());
+    }
+
+    /** Returns how many of the wanted messages one command may fetch. */
+    public int limit(String queue, int wanted, boolean leases) {
+        Note note = wanted == 1 ? null : current(large, queue);
+        long limit = note == null || note.total <= MAX_FETCH_BYTES ? wanted : MAX_FETCH_BYTES / note.largest;
+        if (!leases && wanted > maxUnseenMessages && current(unseen, queue) != null) {
+            limit = Math.min(limit, maxUnseenMessages);
+        }
+        return (int) Math.max(1, Math.min(wanted, limit));
+    }
+
+    /** Returns the memory to reserve for the headers of a fetch of up to this many messages. */
+    public long estimate(String queue, long messages) {
+        Note note = messages == 0 ? null : current(large, queue);
+        return note == null ? 0 : Math.min(Math.min(note.total, MAX_FETCH_BYTES), messages * note.largest);
+    }
+
+    private @Nullable Note current(Map<String, Note> notes, String queue) {
+        Note note = notes.get(queue);
+        ReplicatedQueueStats now = note == null ? null : stats.apply(queue);
+        if (note != null && now != null && !note.isCurrent(now)) {
+            notes.remove(queue, note);
+            return null;
+        }
+        return note;
+    }
+
+    /** Called when a snapshot has replaced the state. */
+    void onSnapshot(Collection<ReplicatedQueueStats> queues) {
+        unseen.clear();
+        for (ReplicatedQueueStats queue : queues) {
+            if (queue.totalMessages() > maxUnseenMessages) {
+                unseen.put(queue.name(), new Note(queue.uid(), queue.nextId(), 0, 0));
+            }
+        }
+    }
+
+    /** Called before a batch is applied, because applying it may trigger fetches of its messages. */
+    void onApplying(CommandBatch batch) {
+        long bodies = 0;
+        for (Command command : batch.commands()) {
+            if (command.bodies() > 0) {
+                bodies += command.bodies();
+                long arriving = bodies;
+                Tally tally = new Tally();
+                EncodedMessages encoded = command.encodedBodies();
+                for (int i = 0; i < command.bodies(); i++) {
+                    if (encoded == null || !encoded.isBare(i)) {
+                        tally.add(command.body(i));
+                    }
+                }
+                if (tally.largest > NEGLIGIBLE_BYTES) {
+                    note(command.queue(), arriving, tally.largest, tally.total);
+                    command.forEachOtherQueue(other -> note(other, arriving, tally.largest, tally.total));
+                }
+            }
+        }
+    }
+
+    /** Learns from the messages of a fetch. Those that follow them are probably alike. */
+    public void onFetched(String queue, Tally tally) {
+        if (tally.largest > NEGLIGIBLE_BYTES
+                && tally.total > MAX_FETCH_BYTES / 8
+                && stats.apply(queue) != null
+                && (tally.isFull() || current(large, queue) == null)) {
+            note(queue, 0, tally.largest, 2 * MAX_FETCH_BYTES);
+        }
+    }
+
+    /** @param arriving an upper bound on the ids that the stats do not show yet */
+    private void note(String queue, long arriving, long largest, long total) {
+        ReplicatedQueueStats now = stats.apply(queue);
+        Note note = now == null
+                ? new Note(0, 1 + arriving, largest, total)
+                : new Note(now.uid(), now.nextId() + arriving, largest, total);
+        large.merge(queue, note, Note::plus);
+        if (large.size() >= sweepAt) { // nobody asks about deleted queues
+            large.keySet().removeIf(name -> !name.equals(queue) && stats.apply(name) == null);
+            sweepAt = Math.max(MIN_SWEEP_SIZE, 2 * large.size());
+        }
+    }
+
+    /** Adds up the headers of messages while they are read. Not thread-safe. */
+    public static final class Tally {
+        private long largest;
+        private long total;
+
+        public void add(MessageBody message) {
+            long bytes = of(message);
+            largest = Math.max(largest, bytes);
+            total += bytes;
+        }
+
+        /**
+         * Whether the remaining messages of a lease must be released unread. It depends only on the messages, so every
+         * member answers a client's retry with the same ones.
+         */
+        public boolean isFull() {
+            return total > MAX_FETCH_BYTES;
+        }
+    }
+}
