@@ -138,6 +138,7 @@ class InterfaceParityTest {
      * delivery.
      */
     private static String name(String type, String method) {
-        return type.replace("Settlement", "Delivery") + "." + method.replaceFirst("Async$", "");
+        String name = type.replace("Settlement", "Delivery") + "." + method.replaceFirst("Async$", "");
+        return name.equals("QueueChanges.since") ? "RaftNode.queues" : name; // the same list, incrementally
     }
 }

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -83,7 +82,9 @@ final class PartialRecord implements ByteSource {
             return new byte[0];
         }
         Span span = span(from, to);
-        return Arrays.copyOfRange(span.bytes.array(), from - span.from, to - span.from);
+        byte[] bytes = new byte[to - from];
+        span.bytes.get(from - span.from, bytes);
+        return bytes;
     }
 
     @Override

@@ -142,7 +142,7 @@ final class SparseIndex {
             add((int) ordinal, (int) at);
         }
         resize(Math.max(1, size));
-        stored = Stored.of(in.array(), start, in.position());
+        stored = Stored.of(in.array(), in.arrayOffset() + start, in.arrayOffset() + in.position());
         return size > 0 && entry[0] == 0 && offset[0] >= SegmentHeader.BYTES;
     }
 }

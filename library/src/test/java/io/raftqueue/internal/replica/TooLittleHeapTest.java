@@ -9,10 +9,9 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.simulation.ChildJvm;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
-import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,10 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node whose stored state does not fit its heap says how much it needs, and starts with that much. */
 @Tag("slow")
 class TooLittleHeapTest {
-    /** Each has a random name, so the state takes about as much as the small heap in any representation. */
-    private static final int MESSAGES = 240_000;
+    /** Each has a name, so the state takes somewhat more than the small heap. */
+    private static final int MESSAGES = 900_000;
 
-    private static final int NAME_CHARS = 128;
     private static final String G1 = "-XX:+UseG1GC";
     private static final String SERIAL = "-XX:+UseSerialGC";
     /** As in the shipped unit and image. The error cannot be caught then. */
@@ -58,16 +56,12 @@ class TooLittleHeapTest {
     }
 
     private void fill(boolean snapshot) {
-        Random random = new Random(1);
-        byte[] name = new byte[NAME_CHARS / 4 * 3];
+        var number = new AtomicInteger();
         try (RaftQueue<String> queue = open(directory)) {
             for (int sent = 0; sent < MESSAGES; sent += 1_000) {
-                queue.sendAll(Collections.nCopies(1_000, ""), each -> {
-                    random.nextBytes(name);
-                    return SendOptions.none()
-                            .delay(Duration.ofDays(1))
-                            .name(Base64.getUrlEncoder().encodeToString(name));
-                });
+                queue.sendAll(
+                        Collections.nCopies(1_000, ""),
+                        each -> SendOptions.none().delay(Duration.ofDays(1)).name("n" + number.incrementAndGet()));
             }
             if (snapshot) {
                 queue.node().snapshot().join();

@@ -33,7 +33,11 @@ public final class DeadLetterMonitor {
 
     private boolean isLeader;
 
-    /** @param changed at least the queues that changed since the previous call */
+    /**
+     * Reports new dead letters.
+     *
+     * @param changed at least the queues that changed since the previous call
+     */
     public void check(NodeStatus status, List<ReplicatedQueueStats> changed, long now) {
         // A new leader does not report dead letters from before its term.
         boolean wasLeader = isLeader;

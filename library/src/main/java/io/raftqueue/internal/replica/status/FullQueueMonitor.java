@@ -30,7 +30,11 @@ public final class FullQueueMonitor {
 
     private boolean wasReady;
 
-    /** @param changed at least the queues that changed since the previous call */
+    /**
+     * Reports the queues that have become full.
+     *
+     * @param changed at least the queues that changed since the previous call
+     */
     public void check(NodeStatus status, List<ReplicatedQueueStats> changed, long now) {
         // A node that is catching up replays old rejections.
         boolean live = wasReady && status.ready();

@@ -118,7 +118,11 @@ public final class QueueStatsTable {
         return depth;
     }
 
-    /** @param since the version of the previous result, or 0 for all queues */
+    /**
+     * Returns the queues that have changed.
+     *
+     * @param since the version of the previous result, or 0 for all queues
+     */
     public synchronized Changes changesSince(long since) {
         readVersion = version;
         boolean complete = since < deletionsAfter;
