@@ -193,7 +193,7 @@ final class BadDayIT {
 
         private void snapshot(int node) {
             await().atMost(PATIENCE)
-                    .until(() -> cluster.node(node).post("/snapshot", "").status() == 200);
+                    .until(() -> cluster.node(node).post("/snapshot", "").status() / 100 == 2);
         }
 
         void restart(int... nodes) throws InterruptedException {

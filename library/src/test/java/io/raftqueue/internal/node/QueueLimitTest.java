@@ -7,9 +7,11 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The limit on the number of queues. */
+@Tag("slow")
 class QueueLimitTest {
     @Test
     void rejectionStatesTheLimitWhateverTheCallerKnowsOfTheQueues() {
