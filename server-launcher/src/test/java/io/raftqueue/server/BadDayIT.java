@@ -87,6 +87,40 @@ final class BadDayIT {
         }
     }
 
+    /** For {@code -Dbenchmark.minutes}, 2,000 messages a second stay behind, and twice as many are consumed. */
+    @Test
+    void diskFollowsTheMessagesThatStayBehind(@TempDir Path directory) throws Exception {
+        List<byte[]> payloads = Collections.nCopies(BATCH, new byte[1_000]);
+        long seconds = TimeUnit.MINUTES.toSeconds(Integer.getInteger("benchmark.minutes", 10));
+        double worst = 0;
+        try (Site site = new Site(directory)) {
+            long start = System.nanoTime();
+            for (long batch = 1; batch <= 2 * seconds; batch++) {
+                site.backlog.sendAll(payloads, payload -> SendOptions.none().delay(Duration.ofDays(7)));
+                for (int i = 0; i < 2; i++) {
+                    site.backlog.sendAll(payloads);
+                    settle(site.backlog, lease(site.backlog), Settlement.ack());
+                }
+                double allowed = 3.0 * batch * BATCH * 1_000 + 256e6;
+                worst = Math.max(worst, bytesIn(site.cluster.directory(0)) / allowed);
+                TimeUnit.NANOSECONDS.sleep(start + batch * TimeUnit.SECONDS.toNanos(1) / 2 - System.nanoTime());
+            }
+            report(
+                    "after %.0f s: %,d bytes for %,d of payloads; at most %.2f of 3 times those plus 256 MB",
+                    (System.nanoTime() - start) / 1e9,
+                    bytesIn(site.cluster.directory(0)),
+                    2 * seconds * BATCH * 1_000,
+                    worst);
+            site.assertNoNodeRanOutOfMemory();
+        }
+    }
+
+    private static long bytesIn(Path directory) throws IOException {
+        try (var files = Files.list(directory)) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
+        }
+    }
+
     private interface Step {
         void run() throws Exception;
     }
