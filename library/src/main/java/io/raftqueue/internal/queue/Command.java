@@ -472,7 +472,7 @@ public sealed interface Command
             return new Configure(queue, readSettings(in), ConfigureOptions.read(in));
         }
 
-        private static Map<Setting, Long> readSettings(WireReader in) {
+        static Map<Setting, Long> readSettings(WireReader in) {
             int count = (int) in.getVarint(0, Setting.values().length, "number of settings");
             var settings = new EnumMap<Setting, Long>(Setting.class);
             long previous = 0;

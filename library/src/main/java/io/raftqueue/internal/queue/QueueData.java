@@ -596,10 +596,8 @@ final class QueueData {
             settings.write(out, CommandCodec.LEVEL_5);
             writeLevel5(image, level);
         }
-        for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
-            settings.write(out, higher);
-        }
         if (level >= CommandCodec.LEVEL_7) {
+            settings.write(out, CommandCodec.LEVEL_7);
             counters.writeLevel7(out);
             settings.writeDeadLetterQueue(out);
             metadata.write(out);
@@ -608,6 +606,7 @@ final class QueueData {
             }
         }
         if (level >= CommandCodec.LEVEL_8) {
+            settings.writeNumbered(out);
             out.putVarint(purges.size());
             purges.forEach(purge -> purge.write(image, uid, level));
         }
@@ -644,10 +643,8 @@ final class QueueData {
         QueueData queue = level > 1
                 ? readLevel5(in, name, uid, range, counters, queues, interim)
                 : new QueueData(name, uid, range, counters, queues.settled);
-        for (int higher = CommandCodec.LEVEL_5 + 1; higher <= level; higher++) {
-            settings = settings.read(in, higher);
-        }
         if (level >= CommandCodec.LEVEL_7) {
+            settings = settings.read(in, CommandCodec.LEVEL_7);
             counters.readLevel7(in);
             settings = settings.readDeadLetterQueue(in);
             if (name.equals(settings.deadLetterQueue())) {
@@ -655,6 +652,9 @@ final class QueueData {
             }
             queue.setMetadata(QueueMetadata.read(in));
             queue.rateLimit = settings.get(Setting.RATE_MESSAGES) == 0 ? null : TokenBucket.read(in, settings);
+        }
+        if (level >= CommandCodec.LEVEL_8) {
+            settings = settings.readNumbered(in, level);
         }
         int purges = level < CommandCodec.LEVEL_8 ? 0 : in.getCount(0, Integer.MAX_VALUE, 9, "number of purges");
         for (int i = 0; i < purges; i++) {

@@ -5,9 +5,11 @@ import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,7 +184,7 @@ public record ReplicatedQueueStats(
             return withDeadLetterQueue(queue.isEmpty() ? null : queue);
         }
 
-        /** Writes the settings introduced at the given level. */
+        /** Writes the settings introduced at the given level, which is at most 7. */
         void write(WireWriter out, int level) {
             for (Setting setting : Setting.values()) {
                 if (setting.level() == level) {
@@ -196,6 +198,33 @@ public record ReplicatedQueueStats(
             return of(setting -> setting.level() == level
                     ? in.getVarint(setting.min(), setting.max(), "setting " + setting)
                     : get(setting));
+        }
+
+        /**
+         * Writes the settings of level 8 and later with their numbers. Those at their default are omitted, so that a
+         * new setting does not change the bytes of a queue that does not use it.
+         */
+        void writeNumbered(WireWriter out) {
+            List<Setting> changed = Stream.of(Setting.values())
+                    .filter(setting -> setting.level() >= CommandCodec.LEVEL_8 && get(setting) != setting.initial())
+                    .toList();
+            out.putVarint(changed.size());
+            changed.forEach(setting -> out.putVarint(setting.number()).putVarint(get(setting)));
+        }
+
+        /** Reads what {@link #writeNumbered} wrote in a snapshot of the given level, and returns a copy with it. */
+        Settings readNumbered(WireReader in, int level) {
+            Map<Setting, Long> changed = Command.Configure.readSettings(in);
+            changed.forEach((setting, value) -> {
+                if (setting.level() < CommandCodec.LEVEL_8
+                        || setting.level() > level
+                        || value < setting.min()
+                        || value > setting.max()
+                        || value == setting.initial()) {
+                    throw in.malformed("setting " + setting + " with value " + value + " not allowed here");
+                }
+            });
+            return changed.isEmpty() ? this : with(changed);
         }
     }
 
