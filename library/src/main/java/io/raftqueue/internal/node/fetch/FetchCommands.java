@@ -114,8 +114,8 @@ final class FetchCommands {
             consumers.readers.execute(() -> {
                 List<FetchedMessage> excess = new ArrayList<>();
                 List<FetchedMessage> messages = FetchedMessage.read(queue, runs, consumers.backend, true, excess);
-                consumers.putBack(excess, returned -> {}); // first, so that the caller's next fetch follows it
-                callback.accept(messages);
+                // Until the excess is back, the caller's next lease would find the queue empty.
+                consumers.putBack(excess, returned -> callback.accept(messages));
             });
         } else {
             callback.accept(cached);

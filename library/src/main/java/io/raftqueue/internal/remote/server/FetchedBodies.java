@@ -9,11 +9,13 @@ import io.raftqueue.internal.replica.HeaderSizes;
 import io.raftqueue.internal.replica.QueueBackend;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the bodies for one response to a client. Not thread-safe. */
 final class FetchedBodies {
     final List<Body> bodies = new ArrayList<>();
+    private final List<CompletableFuture<Result>> releases = new ArrayList<>();
     private final QueueBackend backend;
     private final boolean blocking;
 
@@ -52,6 +54,15 @@ final class FetchedBodies {
         }
         backend.headerSizes().onFetched(queue, tally);
         return result;
+    }
+
+    /**
+     * Completes when the releases are done. If one fails, its leases expire. The response must wait
+     * for it: the client's next lease would find the queue empty, and only a client without a response retries if this
+     * node stops first.
+     */
+    CompletableFuture<Void> released() {
+        return CompletableFuture.allOf(releases.toArray(new CompletableFuture<?>[0]));
     }
 
     /** Returns false if the work must move to a thread that may block. */
@@ -104,7 +115,7 @@ final class FetchedBodies {
             var some = excess.subList(from, Math.min(excess.size(), from + DeliveryCommand.MAX_DELIVERIES));
             var release =
                     new DeliveryCommand.Nack(queue, split.queueUid(), some, DeliveryCommand.NackType.RELEASE, -1, null);
-            var unused = backend.submit(release, ClientService.deadline(backend)); // if it fails, the leases expire
+            releases.add(backend.submit(release, ClientService.deadline(backend)));
         }
         return Result.Runs.of(kept);
     }

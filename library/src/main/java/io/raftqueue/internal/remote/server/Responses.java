@@ -101,16 +101,13 @@ final class Responses {
                     commands.get(i).whenComplete((result, failure) -> outcomes.complete(position, result, failure));
         }
         return outcomes.all.thenCompose(done -> {
-            List<Body> cached = bodies(queues, outcomes, false);
+            FetchedBodies cached = read(queues, outcomes, false);
             return cached != null
-                    ? CompletableFuture.completedFuture(applied(queues, outcomes, cached, waitedMillis))
-                    : CompletableFuture.supplyAsync(
-                            () -> applied(
-                                    queues,
-                                    outcomes,
-                                    Objects.requireNonNull(bodies(queues, outcomes, true)),
-                                    waitedMillis),
-                            readers);
+                    ? CompletableFuture.completedFuture(applied(queues, outcomes, cached.bodies, waitedMillis))
+                    : CompletableFuture.supplyAsync(() -> Objects.requireNonNull(read(queues, outcomes, true)), readers)
+                            .thenCompose(read -> read.released()
+                                    .handle((released, failure) ->
+                                            applied(queues, outcomes, read.bodies, waitedMillis)));
         });
     }
 
@@ -183,7 +180,7 @@ final class Responses {
      * Returns the fetched bodies, and shortens the results to them. Returns null if {@code blocking} is false and that
      * requires blocking.
      */
-    private @Nullable List<Body> bodies(List<String> queues, Outcomes outcomes, boolean blocking) {
+    private @Nullable FetchedBodies read(List<String> queues, Outcomes outcomes, boolean blocking) {
         var reader = new FetchedBodies(backend, blocking);
         for (int i = 0; i < queues.size(); i++) {
             Result result = outcomes.results[i];
@@ -195,6 +192,6 @@ final class Responses {
                 outcomes.results[i] = delivered;
             }
         }
-        return reader.bodies;
+        return reader;
     }
 }
