@@ -231,7 +231,8 @@ public interface RaftQueue<T> extends AutoCloseable {
     /**
      * Atomically removes up to {@code max} messages from the head, and returns them with their ids and headers. Waits
      * up to {@code wait} for the first. A call returns at most 1,000 messages and 4 MiB, unless the first message is
-     * larger. It may return fewer than are available, because requeued messages are not mixed with new ones in a batch.
+     * larger. It may return fewer than are available: requeued messages are not mixed with new ones in a batch, and a
+     * node limits the heap that their headers could take.
      *
      * @return the messages in queue order; empty if none arrived in time
      */

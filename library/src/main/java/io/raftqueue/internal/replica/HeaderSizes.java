@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * What a node or client knows about the queues whose messages have large headers. The byte limit of a take or lease
  * counts only payloads, so fetches from these queues ask for fewer messages, and reserve memory for the headers.
  *
- * <p>A member learns from every entry that it applies. It has not seen the messages of a snapshot, so it takes only as
- * many of them at once as it could hold if all had the largest headers. Leases need no such caution, because their
- * excess can be released unread: see {@link Tally}. Thread-safe.
+ * <p>A member learns from every entry that it applies. It has not seen the messages of a snapshot, and may have
+ * forgotten those that return to the head, such as requeued dead letters. So it takes only as many of them at once as
+ * it could hold if all had the largest headers. Leases need no such caution, because their excess can be released
+ * unread: see {@link Tally}. Thread-safe.
  */
 public final class HeaderSizes {
     /** The limit for the headers of one fetch. */
@@ -112,6 +113,17 @@ public final class HeaderSizes {
                 unseen.put(queue.name(), new Note(queue.uid(), queue.nextId(), 0, 0));
             }
         }
+    }
+
+    /** Called when the stats of a queue have changed, before its consumers are woken. */
+    void onChanged(@Nullable ReplicatedQueueStats before, ReplicatedQueueStats now) {
+        if (before != null && now.headId() < before.headId() && now.totalMessages() > maxUnseenMessages) {
+            unseen.merge(now.name(), new Note(now.uid(), before.headId(), 0, 0), Note::plus);
+        }
+    }
+
+    void onDeleted(String queue) {
+        unseen.remove(queue);
     }
 
     /** Called before a batch is applied, because applying it may trigger fetches of its messages. */

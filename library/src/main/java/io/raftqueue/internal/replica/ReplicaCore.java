@@ -14,7 +14,6 @@ import io.raftqueue.internal.consensus.RaftOutbox;
 import io.raftqueue.internal.consensus.RaftRole;
 import io.raftqueue.internal.consensus.RaftStorage;
 import io.raftqueue.internal.consensus.SnapshotPoint;
-import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.log.StoredSnapshot;
 import io.raftqueue.internal.membership.Membership;
@@ -106,8 +105,7 @@ final class ReplicaCore implements ConsensusListener, Membership.Replica, BatchP
                 env.self().identity().epoch(), env.uuids().get().hashCode());
         this.takes = new TakeLedger(log::body, env.background());
         this.stateWatcher = new StateWatcher(log, env.events(), takes);
-        this.headerSizes =
-                new HeaderSizes(stateWatcher::of, MemoryLimits.ofThisProcess().heap());
+        this.headerSizes = stateWatcher.headerSizes;
         this.applier = new Applier(this);
         this.consensus = consensusFactory.consensus(env.consensus(), self, log, this::send, this, env.random());
         this.membership = new Membership(

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.replica;
 
+import io.raftqueue.internal.heap.MemoryLimits;
 import io.raftqueue.internal.log.SegmentedLog;
 import io.raftqueue.internal.queue.QueueState;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -17,6 +18,8 @@ final class StateWatcher extends BodyIndexUpdater {
     private final ReplicaEvents events;
     private final TakeLedger takes;
     private final QueueStatsTable table = new QueueStatsTable();
+    final HeaderSizes headerSizes =
+            new HeaderSizes(table::get, MemoryLimits.ofThisProcess().heap());
 
     private volatile long secret;
 
@@ -30,6 +33,7 @@ final class StateWatcher extends BodyIndexUpdater {
     public void queueDropped(long queueUid, String queue) {
         super.queueDropped(queueUid, queue);
         table.remove(queue);
+        headerSizes.onDeleted(queue);
         takes.onQueueDeleted(queueUid);
         events.queuesChanged();
     }
@@ -47,6 +51,7 @@ final class StateWatcher extends BodyIndexUpdater {
     @Override
     public void stats(ReplicatedQueueStats now) {
         ReplicatedQueueStats before = table.put(now);
+        headerSizes.onChanged(before, now);
         if (before == null) {
             events.queuesChanged();
         }
