@@ -20,6 +20,7 @@ public final class HeapBudget {
     private final Runnable collector;
     private final @Nullable HeapBudget whole;
     private final LargeBatches largeBatches;
+    private final LargeBatches clientBatches;
     private final AtomicLong used = new AtomicLong();
 
     /**
@@ -44,6 +45,7 @@ public final class HeapBudget {
         this.retained = retained;
         this.whole = whole;
         this.largeBatches = whole == null ? new LargeBatches(limits) : whole.largeBatches;
+        this.clientBatches = whole == null ? new LargeBatches(limits) : whole.clientBatches;
     }
 
     /** Returns a part of this budget for one node, which then behaves as if the heap had at most this size. */
@@ -79,8 +81,14 @@ public final class HeapBudget {
         return Math.min(limits.budget() - used.get(), whole == null ? Long.MAX_VALUE : whole.free());
     }
 
+    /** The large batches of nodes and their servers. */
     public LargeBatches largeBatches() {
         return largeBatches;
+    }
+
+    /** Those of clients are counted apart, or a batch would keep itself out of a server in the same JVM. */
+    public LargeBatches clientBatches() {
+        return clientBatches;
     }
 
     /** Creates a share of the budget for one component. */

@@ -4,6 +4,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,27 +33,52 @@ public final class LargeBatches {
 
     /** Whether a new batch of this size would be admitted now. */
     public boolean admits(long bytes) {
-        return !isLarge(bytes) || fits(bytes);
+        return !isLarge(bytes) || fits(null, bytes);
     }
 
     /** Looks for completed batches itself, because a caller may send its next one before a callback has run. */
-    private synchronized boolean fits(long bytes) {
+    private synchronized boolean fits(@Nullable Batch growing, long bytes) {
         inFlight.removeIf(Batch::isDone);
         long used = 0;
         for (Batch batch : inFlight) {
-            used += batch.bytes;
+            used += batch.equals(growing) ? 0 : batch.bytes;
         }
         return used == 0 || used + bytes <= limits.largeBatches();
     }
 
     private synchronized boolean resize(Batch batch, long bytes) {
-        inFlight.remove(batch);
-        batch.bytes = bytes;
-        return fits(bytes) && inFlight.add(batch);
+        inFlight.add(batch);
+        boolean interrupted = false;
+        try {
+            while (!fits(batch, bytes)) {
+                long nanos = batch.remainingNanos.getAsLong();
+                if (nanos <= 0) {
+                    release(batch);
+                    return false;
+                }
+                batch.waits = true;
+                if (inFlight.stream().allMatch(other -> other.waits)) {
+                    break; // none would ever make room
+                }
+                try {
+                    TimeUnit.NANOSECONDS.timedWait(this, nanos);
+                } catch (InterruptedException e) {
+                    interrupted = true; // sends are not interruptible
+                }
+            }
+            batch.bytes = bytes;
+            return true;
+        } finally {
+            batch.waits = false;
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     private synchronized void release(Batch batch) {
         inFlight.remove(batch);
+        notifyAll();
     }
 
     /** Returns the cause and the remedy for a batch that was not admitted. */
@@ -72,19 +99,28 @@ public final class LargeBatches {
                 + " bytes at once; nothing was stored: split the batch, or give the node more heap";
     }
 
-    /** Starts a batch. Once it has grown, {@link Batch#holdDuring} must release it. */
+    /** Starts a batch that never waits. Once it has grown, {@link Batch#holdDuring} must release it. */
     public Batch begin() {
-        return new Batch();
+        return begin(() -> 0);
+    }
+
+    /** Starts a batch that waits for room while {@code remainingNanos} is positive. */
+    public Batch begin(LongSupplier remainingNanos) {
+        return new Batch(remainingNanos);
     }
 
     /** One batch. Only one thread grows it. */
     public final class Batch {
+        private final LongSupplier remainingNanos;
         private volatile long bytes;
+        private volatile boolean waits;
         private volatile @Nullable CompletableFuture<?> result;
 
-        private Batch() {}
+        private Batch(LongSupplier remainingNanos) {
+            this.remainingNanos = remainingNanos;
+        }
 
-        /** Returns false if there is no room for this size. The batch is then released, so that its rivals succeed. */
+        /** Returns false if there is no room in time. The batch is then released, so that others succeed. */
         public boolean growTo(long size) {
             return !isLarge(size) || resize(this, size);
         }

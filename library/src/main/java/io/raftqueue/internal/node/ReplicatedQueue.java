@@ -150,7 +150,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<Long> sendAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return ids(Calls.await(proposeSendAll(payloads, optionsFor, null)));
+        return ids(Calls.await(proposeSendAll(payloads, optionsFor, null, true)));
     }
 
     @Override
@@ -172,7 +172,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public CompletableFuture<List<Long>> sendAllAsync(
             Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return async(() -> proposeSendAll(payloads, optionsFor, null), this::ids);
+        return async(() -> proposeSendAll(payloads, optionsFor, null, false), this::ids);
     }
 
     @Override
@@ -190,13 +190,13 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public List<SendResult> submitAll(Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return results(Calls.await(proposeSendAll(payloads, optionsFor, SendMode.DEFAULT)));
+        return results(Calls.await(proposeSendAll(payloads, optionsFor, SendMode.DEFAULT, true)));
     }
 
     @Override
     public CompletableFuture<List<SendResult>> submitAllAsync(
             Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor) {
-        return async(() -> proposeSendAll(payloads, optionsFor, SendMode.DEFAULT), this::results);
+        return async(() -> proposeSendAll(payloads, optionsFor, SendMode.DEFAULT, false), this::results);
     }
 
     private <R> CompletableFuture<R> async(Supplier<CompletableFuture<Result>> call, Function<Result, R> response) {
@@ -214,10 +214,16 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return propose(sendCommands.one(payload, options, mode));
     }
 
+    /** @param blocking whether a large batch may wait for others, instead of being refused */
     private CompletableFuture<Result> proposeSendAll(
-            Collection<? extends T> payloads, Function<? super T, SendOptions> optionsFor, @Nullable SendMode mode) {
+            Collection<? extends T> payloads,
+            Function<? super T, SendOptions> optionsFor,
+            @Nullable SendMode mode,
+            boolean blocking) {
         handle.checkOpen();
-        LargeBatches.Batch memory = node.backend.heap().largeBatches().begin();
+        long deadline = deadline();
+        LargeBatches.Batch memory =
+                sendCommands.largeBatches().begin(() -> blocking ? deadline - node.clock.nanoTime() : 0);
         return memory.holdDuring(() -> {
             Command command = sendCommands.all(payloads, optionsFor, mode, memory);
             return command == null

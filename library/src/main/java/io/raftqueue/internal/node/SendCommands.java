@@ -3,6 +3,7 @@ package io.raftqueue.internal.node;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.SendOptions;
+import io.raftqueue.internal.heap.HeapBudget;
 import io.raftqueue.internal.heap.LargeBatches;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.EncodedMessages;
@@ -50,6 +51,11 @@ final class SendCommands<T> {
                 : new SendingCommand.SendEach(queue, List.of(sending), mode);
     }
 
+    LargeBatches largeBatches() {
+        HeapBudget heap = node.backend.heap();
+        return node.backend instanceof ClientBackend ? heap.clientBatches() : heap.largeBatches();
+    }
+
     /** Like {@link #one}. Returns null if there are no payloads. */
     @Nullable
     Command all(
@@ -60,7 +66,7 @@ final class SendCommands<T> {
         var all = new EncodedMessages.Collector();
         long bytes = 0;
         long withHeaders = 0;
-        LargeBatches batches = node.backend.heap().largeBatches();
+        LargeBatches batches = largeBatches();
         for (T payload : batch) {
             int number = all.size() + 1;
             OutgoingMessage sending = outgoing(payload, optionsFor.apply(payload), number, false);
