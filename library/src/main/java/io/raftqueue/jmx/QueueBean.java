@@ -246,7 +246,7 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public List<String> consumers() {
-        return PlainErrors.call(queue()::consumers).stream()
+        return PlainErrors.call(() -> queue().consumers()).stream()
                 .map(consumer -> Objects.requireNonNullElse(consumer.name(), "unnamed") + " through "
                         + Objects.requireNonNullElse(consumer.member(), "a removed member") + ": " + consumer.leased()
                         + " leased, from message " + consumer.firstId())
@@ -264,12 +264,12 @@ final class QueueBean implements QueueMXBean {
 
     @Override
     public long purge() {
-        return PlainErrors.call(queue()::purge);
+        return PlainErrors.call(() -> queue().purge());
     }
 
     @Override
     public long purgeDead() {
-        return PlainErrors.call(queue().deadLetters()::purge);
+        return PlainErrors.call(() -> queue().deadLetters().purge());
     }
 
     @Override

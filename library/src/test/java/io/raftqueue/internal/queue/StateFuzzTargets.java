@@ -19,7 +19,8 @@ public final class StateFuzzTargets {
                 "/golden/snapshots-v1.txt",
                 "/golden/snapshots-v5.txt",
                 "/golden/snapshots-v6.txt",
-                "/golden/snapshots-v7.txt");
+                "/golden/snapshots-v7.txt",
+                "/golden/snapshots-v8.txt");
         return FuzzTarget.codec(
                 seeds,
                 bytes -> {
