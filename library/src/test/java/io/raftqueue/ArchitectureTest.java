@@ -79,7 +79,7 @@ class ArchitectureTest {
                 rule(TIME),
                 rule(PLATFORM),
                 rule(INTERNAL + "lifecycle..", "org.slf4j.."),
-                rule(INTERNAL + "heap.."),
+                rule(INTERNAL + "heap..", TIME),
                 rule(INTERNAL + "packed..", INTERNAL + "wire.."),
                 rule(INTERNAL + "queue..", INTERNAL + "packed..", INTERNAL + "text..", INTERNAL + "wire.."),
                 rule(INTERNAL + "consensus..", INTERNAL + "wire.."),

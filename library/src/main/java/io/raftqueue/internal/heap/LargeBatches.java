@@ -1,11 +1,10 @@
 package io.raftqueue.internal.heap;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftqueue.internal.time.Clock;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +50,8 @@ public final class LargeBatches {
         boolean interrupted = false;
         try {
             while (!fits(batch, bytes)) {
-                long nanos = batch.remainingNanos.getAsLong();
-                if (nanos <= 0) {
+                Clock clock = batch.clock;
+                if (clock == null || batch.deadline - clock.nanoTime() <= 0) {
                     release(batch);
                     return false;
                 }
@@ -61,7 +60,7 @@ public final class LargeBatches {
                     break; // none would ever make room
                 }
                 try {
-                    TimeUnit.NANOSECONDS.timedWait(this, nanos);
+                    clock.waitUntil(this, batch.deadline);
                 } catch (InterruptedException e) {
                     interrupted = true; // sends are not interruptible
                 }
@@ -101,23 +100,27 @@ public final class LargeBatches {
 
     /** Starts a batch that never waits. Once it has grown, {@link Batch#holdDuring} must release it. */
     public Batch begin() {
-        return begin(() -> 0);
+        return new Batch(null, 0);
     }
 
-    /** Starts a batch that waits for room while {@code remainingNanos} is positive. */
-    public Batch begin(LongSupplier remainingNanos) {
-        return new Batch(remainingNanos);
+    /** Starts a batch that waits for room until the deadline. */
+    public Batch begin(Clock clock, long deadline) {
+        return new Batch(clock, deadline);
     }
 
     /** One batch. Only one thread grows it. */
     public final class Batch {
-        private final LongSupplier remainingNanos;
+        /** Null if the batch never waits. */
+        private final @Nullable Clock clock;
+
+        private final long deadline;
         private volatile long bytes;
         private volatile boolean waits;
         private volatile @Nullable CompletableFuture<?> result;
 
-        private Batch(LongSupplier remainingNanos) {
-            this.remainingNanos = remainingNanos;
+        private Batch(@Nullable Clock clock, long deadline) {
+            this.clock = clock;
+            this.deadline = deadline;
         }
 
         /** Returns false if there is no room in time. The batch is then released, so that others succeed. */

@@ -221,9 +221,8 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             @Nullable SendMode mode,
             boolean blocking) {
         handle.checkOpen();
-        long deadline = deadline();
-        LargeBatches.Batch memory =
-                sendCommands.largeBatches().begin(() -> blocking ? deadline - node.clock.nanoTime() : 0);
+        LargeBatches batches = sendCommands.largeBatches();
+        LargeBatches.Batch memory = blocking ? batches.begin(node.clock, deadline()) : batches.begin();
         return memory.holdDuring(() -> {
             Command command = sendCommands.all(payloads, optionsFor, mode, memory);
             return command == null
