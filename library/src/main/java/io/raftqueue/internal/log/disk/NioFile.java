@@ -5,7 +5,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -104,38 +103,34 @@ final class NioFile implements DiskFile {
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        boolean interrupted = Thread.interrupted();
         int limit = target.limit();
         try {
-            while (true) {
-                FileChannel channel = reading;
-                try {
-                    return channel.read(limitChunk(target), position);
-                } catch (ClosedByInterruptException e) {
-                    interrupted |= Thread.interrupted();
-                    reopen(channel);
-                } catch (ClosedChannelException e) {
-                    reopen(channel);
-                }
-            }
+            return withReadChannel(channel -> channel.read(limitChunk(target), position));
         } finally {
             target.limit(limit);
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 
     @Override
     public ByteBuffer map(long position, int length) throws IOException {
+        return withReadChannel(channel -> channel.map(FileChannel.MapMode.READ_ONLY, position, length));
+    }
+
+    private interface Read<T> {
+        T from(FileChannel channel) throws IOException;
+    }
+
+    /** Repeats a read on a new channel if an interrupt of this or another thread closed the old one. */
+    private <T> T withReadChannel(Read<T> read) throws IOException {
         boolean interrupted = false;
         try {
             while (true) {
                 interrupted |= Thread.interrupted();
                 FileChannel channel = reading;
                 try {
-                    return channel.map(FileChannel.MapMode.READ_ONLY, position, length);
+                    return read.from(channel);
                 } catch (ClosedChannelException e) {
+                    interrupted |= Thread.interrupted();
                     reopen(channel);
                 }
             }
