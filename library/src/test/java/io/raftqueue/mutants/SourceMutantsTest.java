@@ -139,7 +139,7 @@ class SourceMutantsTest {
                 "queue.StateScriptsTest#scripts",
                 change("queue/QueueData", "(ready.priority > 0 || ready.id <", "(ready.id <")),
         RETURNED_MESSAGE_REGAINS_A_LOST_NAME(
-                "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.loseName();", "")),
+                "queue.StateScriptsTest#scripts", change("queue/RecentTakes", "message.lostName = true;", "")),
         STALE_MOVE_IS_APPLIED(
                 "queue.StateScriptsTest#scripts",
                 change("queue/MoveDeadLetters", "message.entry > readAtIndex", "message.entry < 0")),

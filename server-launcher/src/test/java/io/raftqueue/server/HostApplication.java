@@ -197,10 +197,10 @@ public final class HostApplication {
         }
     }
 
-    /** Keeps 60 % of the heap, and sends reminders until they are rejected. Then it restarts the node. */
+    /** Keeps 70 % of the heap, and sends reminders until they are rejected. Then it restarts the node. */
     private static void besideCache(Path directory) throws Exception {
         List<byte[]> cache = new ArrayList<>();
-        while (cache.size() * 8_192L < Runtime.getRuntime().maxMemory() / 100 * 60) {
+        while (cache.size() * 8_192L < Runtime.getRuntime().maxMemory() / 100 * 70) {
             cache.add(new byte[8_192 - 16]);
         }
         rows = cache.toArray();
