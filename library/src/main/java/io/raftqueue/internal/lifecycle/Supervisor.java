@@ -34,6 +34,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
     private final List<Runnable> actions = new CopyOnWriteArrayList<>();
     private volatile @Nullable Throwable reported;
     private volatile @Nullable Throwable recoveringFrom;
+    private volatile boolean recovering;
     private volatile boolean closed;
 
     /** @param name the id of the node or client */
@@ -76,9 +77,15 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
                 && supervisor.handles(failure);
     }
 
-    /** Says what happened to the JVM before the latest recovery, such as "ran out of memory". */
+    /** Whether an error has been reported and its recovery has not ended. {@link #close} abandons that recovery. */
+    public boolean isRecoveryPending() {
+        return reported != null || recovering;
+    }
+
+    /** Says what happened to the JVM before the pending or latest recovery, such as "ran out of memory". */
     public String incident() {
-        Throwable cause = recoveringFrom;
+        Throwable pending = reported;
+        Throwable cause = pending != null ? pending : recoveringFrom;
         return cause instanceof OutOfMemoryError ? "ran out of memory" : "threw " + cause;
     }
 
@@ -152,6 +159,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
     private void recover() {
         Throwable cause = reported;
         recoveringFrom = cause;
+        recovering = true;
         reported = null; // a report from here on may concern the new state
         for (Runnable action : actions) {
             try {
@@ -162,6 +170,7 @@ public final class Supervisor implements Thread.UncaughtExceptionHandler, AutoCl
                 LOG.error("a step of the recovery of {} failed", name, e);
             }
         }
+        recovering = false;
         LOG.warn(
                 "{} was interrupted by {}: the calls that were in progress may have failed",
                 name,

@@ -540,6 +540,9 @@ public final class RemoteReplica implements ClientBackend {
         try {
             requests.commands().close(beginShutdown(), this::closedException);
             calls.close(this::closedException); // first, because it knows which calls may have been applied
+            if (supervisor.isRecoveryPending()) {
+                calls.failLostCompletions(supervisor.incident());
+            }
             servers.close();
             threads.close();
             timer.shutdownNow();

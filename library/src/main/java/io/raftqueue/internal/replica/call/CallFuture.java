@@ -22,6 +22,9 @@ public final class CallFuture<T extends @Nullable Object> extends CompletableFut
     /** Only the root has any. */
     private volatile @Nullable Derived newest;
 
+    /** The root's call, while {@link OpenCalls} no longer lists it. Guarded by the root. */
+    private @Nullable OpenCall<?> unlisted;
+
     public CallFuture() {
         this.root = this;
     }
@@ -45,10 +48,24 @@ public final class CallFuture<T extends @Nullable Object> extends CompletableFut
     public void addDerived(CompletableFuture<?> future, Executor executor) {
         synchronized (root) {
             root.newest = new Derived(future, executor, root.newest);
+            OpenCall<?> call = root.unlisted;
+            if (call != null) { // it completed before its caller got this far
+                call.listAgain();
+                root.unlisted = null;
+            }
         }
     }
 
-    boolean areDerivedDone() {
+    /** Returns whether this future's completed call may be unlisted. It is listed again if another future is derived. */
+    synchronized boolean tryUnlist(OpenCall<?> call) {
+        if (!areDerivedDone()) {
+            return false;
+        }
+        unlisted = call;
+        return true;
+    }
+
+    private boolean areDerivedDone() {
         for (Derived each = newest; each != null; each = each.older) {
             if (!each.future.isDone()) {
                 return false;

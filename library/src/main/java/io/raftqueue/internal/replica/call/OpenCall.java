@@ -90,6 +90,12 @@ public class OpenCall<T> extends AtomicReference<OpenCall.Stage> {
         holdsShare = true;
     }
 
+    void listAgain() {
+        if (owner != null) {
+            owner.list(this);
+        }
+    }
+
     private void releaseShare() {
         if (holdsShare && owner != null) {
             holdsShare = false;

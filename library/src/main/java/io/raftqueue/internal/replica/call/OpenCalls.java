@@ -68,7 +68,16 @@ public final class OpenCalls {
             return false;
         }
         call.admittedBy(this);
-        return open.add(call);
+        list(call);
+        return true;
+    }
+
+    void list(OpenCall<?> call) {
+        open.add(call);
+    }
+
+    private static boolean tryUnlist(OpenCall<?> call) {
+        return call.caller.isDone() && (!(call.caller instanceof CallFuture<?> future) || future.tryUnlist(call));
     }
 
     void reacquire(OpenCall<?> call) {
@@ -90,9 +99,7 @@ public final class OpenCalls {
         List<OpenCall<?>> overdue = new ArrayList<>();
         open.removeIf(call -> {
             if (call.caller.isDone()) {
-                return !(call.caller instanceof CallFuture<?> future)
-                        || future.areDerivedDone()
-                        || now - call.deadline >= KEEP_COMPLETED_NANOS;
+                return tryUnlist(call) || now - call.deadline >= KEEP_COMPLETED_NANOS;
             } else if (now - call.deadline >= 0) {
                 overdue.add(call); // and stays, in case failing it runs out of memory
             }
@@ -117,7 +124,7 @@ public final class OpenCalls {
     /** Fails all remaining calls at shutdown, such as the one whose task terminated the Raft thread. */
     public void close(Supplier<? extends RuntimeException> notApplied) {
         failAll(notApplied, "stopped");
-        open.removeIf(call -> call.caller.isDone());
+        open.removeIf(OpenCalls::tryUnlist);
     }
 
     /**

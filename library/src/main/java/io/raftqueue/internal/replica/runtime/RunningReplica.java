@@ -602,6 +602,9 @@ final class RunningReplica implements Replica, ReplicaEvents, RaftChannel.Node {
     /** The part of the shutdown that does not need the Raft thread, which may still be blocked on the disk. */
     private void releaseCallers() {
         core.calls().close(this::closedException);
+        if (supervisor.isRecoveryPending()) {
+            core.calls().failLostCompletions(supervisor.incident());
+        }
         stack.channel.roleChanged(Role.SHUTDOWN);
     }
 
