@@ -90,7 +90,7 @@ public interface Delivery<T> extends AutoCloseable {
     void nack(Duration delay);
 
     /**
-     * Like {@link #nack()}, and stores the first 1,024 characters of {@code error} with the message; see
+     * Like {@link #nack()}, and stores up to 1,024 characters of {@code error} with the message; see
      * {@link MessageStatus#error()}. If there is no disk space for the text, the failure is recorded without it.
      */
     void nack(String error);

@@ -1,5 +1,6 @@
 package io.raftqueue;
 
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.internal.text.TimeText;
 import java.time.Duration;
@@ -11,11 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param kind what happens to the message
  * @param time the redelivery delay for {@link Kind#NACK}, or the new lease duration from now for {@link Kind#EXTEND};
  *     at most 366 days, or null for the queue's settings
- * @param error the reason for a failure or rejection, or null; its first 1,024 characters are stored with the message
+ * @param error the reason for a failure or rejection, or null; at most 1,024 characters are stored with the message
  */
 public record Settlement(
         Kind kind, @Nullable Duration time, @Nullable String error) {
-    private static final int MAX_ERROR_LENGTH = 1_024;
 
     /** What happens to the message. */
     public enum Kind {
@@ -32,7 +32,7 @@ public record Settlement(
     }
 
     /**
-     * Truncates the error to 1,024 characters.
+     * Shortens the error to 1,024 characters. Stack frames are dropped first, so that exceptions and their causes remain.
      *
      * @throws IllegalArgumentException if the time is negative or longer than 366 days
      */
@@ -40,12 +40,7 @@ public record Settlement(
         if (time != null) {
             TimeText.checked(kind == Kind.EXTEND ? "lease" : "delay", time, Duration.ZERO, TimeLimits.MAX_DELAY);
         }
-        if (error != null && error.length() > MAX_ERROR_LENGTH) {
-            int end = Character.isHighSurrogate(error.charAt(MAX_ERROR_LENGTH - 1))
-                    ? MAX_ERROR_LENGTH - 1
-                    : MAX_ERROR_LENGTH;
-            error = error.substring(0, end);
-        }
+        error = error == null ? null : ErrorText.shorten(error);
     }
 
     /** See {@link Kind#ACK}. */

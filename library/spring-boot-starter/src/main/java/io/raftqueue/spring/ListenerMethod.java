@@ -7,6 +7,7 @@ import io.raftqueue.Message;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.text.ErrorText;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -124,7 +125,7 @@ record ListenerMethod(
                 arguments.add(parameter.view().of(delivery));
             } catch (CodecException e) { // one poison message must not fail the others
                 LOG.warn("{} skips a message, which will be retried: {}", name, e.getMessage());
-                delivery.nack(e.toString());
+                delivery.nack(ErrorText.of(e));
             }
         }
         if (!arguments.isEmpty()) {

@@ -5,10 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
+import io.raftqueue.Worker;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import java.io.IOException;
@@ -128,6 +130,48 @@ class OnCallCommandsTest {
                 .satisfiesExactly(
                         first -> assertThat(first).contains("\"pattern\":\"no customer #\",\"count\":3"),
                         second -> assertThat(second).contains("\"pattern\":\"no stock #\",\"count\":1"));
+    }
+
+    @Test
+    void aWorkerStoresTheCausesOfItsException() {
+        orders.configure(settings -> settings.maxDeliveries(1));
+        orders.send("order");
+        try (Worker unused = orders.subscribe(1, delivery -> {
+            var root = new IOException("refused");
+            var failure = new IllegalStateException("cannot ship", root);
+            root.initCause(failure);
+            throw failure;
+        })) {
+            await().atMost(TIMEOUT).until(() -> orders.deadLetters().size() == 1);
+        }
+
+        assertThat(orders.deadLetters().browse(1))
+                .extracting(MessageStatus::error)
+                .containsExactly(
+                        "java.lang.IllegalStateException: cannot ship\nCaused by: java.io.IOException: refused");
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void theRootCauseInTheMiddleOfACommandsOutputIsKept() {
+        orders.sendAll(List.of("refused", "malformed"));
+        String script =
+                "frames() { i=0; while [ $i -lt 90 ]; do i=$((i+1)); echo '    at some.Class.method()'; done; };"
+                        + " { echo cannot ship; for n in $(seq 50); do frames; done; echo \"Caused by: $(cat)\"; frames; } >&2; exit 100";
+
+        CommandRun work = CommandRun.queue(
+                Map.of("RAFTQUEUE_SERVER", http.address()),
+                "work",
+                "orders",
+                "--until-empty",
+                "--",
+                "sh",
+                "-c",
+                script);
+
+        assertThat(work.code()).as(work.toString()).isZero();
+        assertThat(queue("errors orders --json=false").out())
+                .contains("cannot ship … Caused by: refused", "cannot ship … Caused by: malformed");
     }
 
     @Test

@@ -1,9 +1,10 @@
 package io.raftqueue.internal.http.monitoring;
 
+import io.raftqueue.internal.text.ErrorText;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * What the errors of one kind have in common: their text without stack frames, numbers and ids.
@@ -16,12 +17,6 @@ public record ErrorPattern(String id, String text) {
     private static final int MAX_LINE_LENGTH = 200;
     private static final int MIN_HEX_ID_LENGTH = 6;
     private static final int MAX_CONTEXT_LENGTH = 20;
-
-    /** The length to which the queue truncates errors. */
-    private static final int TRUNCATED_LENGTH = 1_024;
-
-    /** The start of a line of a stack trace in Java, .NET, JavaScript, Python, Ruby or PHP. */
-    private static final Pattern FRAME = Pattern.compile("\\s|at |#\\d|Traceback \\(|Stack trace:|Node\\.js v");
 
     /** A status tells errors apart: HTTP 404 and HTTP 503 need different fixes. */
     private static final Pattern STATUS = Pattern.compile("\\d{1,3}");
@@ -41,19 +36,13 @@ public record ErrorPattern(String id, String text) {
         return new ErrorPattern(hash.substring(hash.length() - 12), text);
     }
 
-    /** Returns an error as one line: its first line and its last, which is the root cause in most stack traces. */
+    /** Returns an error as one line, which includes its root cause. */
     public static String summary(String error) {
-        List<String> all = error.strip().lines().toList();
-        // Where a long Java stack trace is cut depends on the length of the ids in it.
-        boolean cut = error.length() >= TRUNCATED_LENGTH && error.contains("\n\tat ");
-        List<String> lines = (cut && all.size() > 1 ? all.subList(0, all.size() - 1) : all)
-                .stream()
-                        .filter(line -> !line.isEmpty() && !FRAME.matcher(line).lookingAt())
-                        .toList();
-        if (lines.isEmpty()) {
-            return all.isEmpty() ? "" : shorten(all.get(0));
-        }
-        return shorten(lines.get(0)) + (lines.size() == 1 ? "" : " … " + shorten(lines.get(lines.size() - 1)));
+        // Earlier releases cut a long Java stack trace at a place that depends on the length of the ids in it.
+        boolean cut = error.length() >= ErrorText.MAX_LENGTH && error.contains("\n\tat ");
+        return ErrorText.keyLines(cut ? error.substring(0, error.lastIndexOf('\n')) : error).stream()
+                .map(ErrorPattern::shorten)
+                .collect(Collectors.joining(" … "));
     }
 
     /** Cuts after a token, so that no fragment of an id remains. */

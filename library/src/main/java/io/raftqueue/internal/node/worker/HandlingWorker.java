@@ -16,6 +16,7 @@ import io.raftqueue.internal.node.worker.LeasedDelivery.Attempt;
 import io.raftqueue.internal.node.worker.Settlements.Command;
 import io.raftqueue.internal.node.worker.WorkerMachine.Outcome;
 import io.raftqueue.internal.text.Causes;
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.internal.text.TimeText;
 import io.raftqueue.internal.time.Clock;
 import java.time.Duration;
@@ -429,7 +430,7 @@ final class HandlingWorker<T> implements Worker {
                 failures.report(run.messages, e, delay);
             }
             String prefix = context.timedOut ? "the handler exceeded maxRun: " : "";
-            return new Settlement(Settlement.Kind.NACK, delay, prefix + Causes.textOf(e, e::toString));
+            return new Settlement(Settlement.Kind.NACK, delay, prefix + ErrorText.of(e));
         }
     }
 

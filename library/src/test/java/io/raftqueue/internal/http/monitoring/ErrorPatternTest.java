@@ -2,11 +2,14 @@ package io.raftqueue.internal.http.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Settlement;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which errors count as the same. */
@@ -69,5 +72,62 @@ class ErrorPatternTest {
     @Test
     void blankErrorsHaveAPattern() {
         assertThat(ErrorPattern.of(" \n").id()).matches(ErrorPattern.ID);
+    }
+
+    /** Errors as their runtimes print them, with places for the frames and the root cause. */
+    static Stream<String> stackTraces() {
+        String python = """
+                Traceback (most recent call last):
+                FRAMES
+                CAUSE
+
+                The above exception was the direct cause of the following exception:
+
+                Traceback (most recent call last):
+                FRAMES
+                RuntimeError: cannot ship
+                """;
+        String node = """
+                Error: cannot ship
+                FRAMES {
+                  [cause]: CAUSE
+                FRAMES {
+                    errno: -111
+                  }
+                }
+                """;
+        return Stream.of(
+                "java.lang.IllegalStateException: cannot ship\nFRAMES\nCaused by: a.Wrapper\nFRAMES\nCaused by: CAUSE\nFRAMES",
+                "cannot ship\nFRAMES\nCaused by: CAUSE\nsee the manual\nFRAMES\n\t... 3 more",
+                "INFO starting\n".repeat(200) + "CAUSE\nFRAMES\n" + "INFO stopping\n".repeat(200),
+                "cannot ship " + "this order ".repeat(200) + "\nCaused by: CAUSE",
+                "System.Exception: cannot ship\n ---> CAUSE\nFRAMES",
+                python,
+                "exit status 1: " + python,
+                "INFO starting\n" + python,
+                "  + Exception Group Traceback (most recent call last):\n  | ExceptionGroup: unhandled errors\n"
+                        + "  +-+---- 1 ----\n    | Traceback (most recent call last):\nFRAMES\n    | CAUSE\n    +----",
+                node,
+                "exit status 1: /app/ship.js:5\nthrow failure;\n^\n\n" + node + "\nNode.js v20.19.0");
+    }
+
+    @ParameterizedTest
+    @MethodSource("stackTraces")
+    void eachRootCauseIsOneGroupHoweverLongItsStackTrace(String trace) {
+        for (String cause : new String[] {"ConnectError: refused", "FormatError: not a number"}) {
+            assertThat(IntStream.of(1, 5, 17, 40, 300)
+                            .mapToObj(frames -> trace.replace("CAUSE", cause)
+                                    .replace(
+                                            "FRAMES",
+                                            "    at a.B.c(B:1)\n".repeat(frames).stripTrailing()))
+                            .map(error -> Settlement.nack(error).error())
+                            .peek(stored -> assertThat(stored).hasSizeLessThanOrEqualTo(1_024))
+                            .map(stored -> ErrorPattern.of(stored).text())
+                            .distinct())
+                    .singleElement()
+                    .asString()
+                    .contains(cause)
+                    .doesNotContain("Traceback", "ship.js", "}");
+        }
     }
 }

@@ -1,17 +1,15 @@
 package io.raftqueue.server.client.work;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.text.ErrorText;
 import io.raftqueue.server.client.messages.Leased;
 import io.raftqueue.server.client.terminal.Output;
-import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -21,14 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A child process that handles one message. It gets the body on stdin and the metadata in its environment. */
 final class MessageProcess {
-    /** The length of an error that a node stores. */
-    private static final int MAX_ERROR_BYTES = 1_000;
-
-    private static final int MAX_FIRST_LINE_BYTES = 400;
-
-    /** Indented, so that it counts as a stack frame when errors are grouped. */
-    private static final String OMISSION = "\n    ...\n";
-
     private static final int REJECTED = 100;
 
     private static final long DRAIN_MILLIS = 500;
@@ -38,14 +28,7 @@ final class MessageProcess {
     private final Thread stderrCopier;
     private final Thread stdoutCopier;
 
-    @GuardedBy("this")
-    private final byte[] tail = new byte[MAX_ERROR_BYTES];
-
-    @GuardedBy("this")
-    private final ByteArrayOutputStream head = new ByteArrayOutputStream();
-
-    @GuardedBy("this")
-    private long written;
+    private final CapturedOutput capturedStderr = new CapturedOutput();
 
     /** Why this program terminated the process; empty if it did not. */
     private volatile String terminationReason = "";
@@ -141,12 +124,12 @@ final class MessageProcess {
         if (code == 0) {
             return Settlement.ack();
         }
-        String stderrTail = stderrTail();
+        String printed = capturedStderr.text();
         if (code == REJECTED) {
-            return Settlement.reject(stderrTail.isEmpty() ? null : stderrTail);
+            return Settlement.reject(printed.isEmpty() ? null : printed);
         }
         String cause = terminationReason.isEmpty() ? ChildProcesses.describeExit(code) : terminationReason;
-        String error = stderrTail.isEmpty() ? cause : cause + ": " + stderrTail;
+        String error = printed.isEmpty() ? cause : ErrorText.shorten(cause + ": " + printed);
         execFailure = ChildProcesses.isExecFailure(code) ? error : "";
         return redeliverNow ? Settlement.nack(Duration.ZERO, error) : Settlement.nack(error);
     }
@@ -188,40 +171,10 @@ final class MessageProcess {
             for (int count = stderr.read(buffer); count >= 0; count = stderr.read(buffer)) {
                 System.err.write(buffer, 0, count);
                 System.err.flush();
-                appendToTail(buffer, count);
+                capturedStderr.append(buffer, count);
             }
         } catch (IOException e) {
             // The process has exited.
         }
-    }
-
-    private synchronized void appendToTail(byte[] bytes, int count) {
-        head.write(bytes, 0, Math.min(count, MAX_FIRST_LINE_BYTES - head.size()));
-        for (int i = 0; i < count; i++) {
-            tail[(int) (written++ % MAX_ERROR_BYTES)] = bytes[i];
-        }
-    }
-
-    private synchronized String stderrTail() {
-        var stderrTail = new ByteArrayOutputStream();
-        int next = (int) (written % MAX_ERROR_BYTES);
-        if (written >= MAX_ERROR_BYTES) {
-            stderrTail.write(tail, next, MAX_ERROR_BYTES - next);
-        }
-        stderrTail.write(tail, 0, next);
-        String text = stderrTail.toString(StandardCharsets.UTF_8).strip();
-        String start = head.toString(StandardCharsets.UTF_8).stripLeading();
-        int firstLineEnd = start.indexOf('\n');
-        if (written > MAX_ERROR_BYTES && firstLineEnd > 0) {
-            // Java and Node.js print the error before the stack frames, and Python after them. A partial line would
-            // also split one error into many groups.
-            int cut = text.indexOf('\n', firstLineEnd + OMISSION.length());
-            if (cut >= 0) {
-                return start.substring(0, firstLineEnd) + OMISSION + text.substring(cut + 1);
-            }
-        }
-        return text.startsWith("\uFFFD")
-                ? text.replaceFirst("^\uFFFD+", "")
-                : text; // drop a character that the truncation split
     }
 }
