@@ -77,7 +77,10 @@ class SmallHeapIT {
         }
     }
 
-    /** Urgent messages that are consumed leave gaps between the waiting bulk, which take heap too. */
+    /**
+     * Urgent messages that are consumed leave gaps between the waiting bulk, which take heap too. They are so small
+     * that they reach a limit in time only beside a queue that is already full.
+     */
     @Test
     @Tag("slow")
     void prioritiesAndNamesAreRefusedBeforeTheHeapIsFull() throws Exception {
@@ -95,10 +98,9 @@ class SmallHeapIT {
                     named,
                     250_000,
                     () -> named.sendAll(batch, payload -> SendOptions.none().name("n" + next.incrementAndGet())));
-            named.purge();
 
             RaftQueue<String> mixed = client.queue("mixed", PayloadCodec.string());
-            fillUntilRefused(mixed, 1_000_000, () -> {
+            fillUntilRefused(mixed, 250_000, () -> {
                 mixed.sendAll(batch, payload -> SendOptions.none().priority(next.incrementAndGet() % 2));
                 for (int taken = 0; taken < batch.size() / 2; ) {
                     taken += mixed.poll(batch.size() / 2 - taken, TIMEOUT).size();
@@ -109,7 +111,7 @@ class SmallHeapIT {
         assertThat(node.err()).noneMatch(line -> line.contains("OutOfMemoryError"));
     }
 
-    /** A node measures its state periodically, so it may refuse too early just after a purge or a burst. */
+    /** A node measures its state periodically, so it may refuse too early just after a burst. */
     private static void fillUntilRefused(RaftQueue<String> queue, int minSize, ThrowingCallable step) {
         await().atMost(Duration.ofMinutes(3))
                 .until(
