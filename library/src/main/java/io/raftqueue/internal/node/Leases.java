@@ -125,6 +125,11 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
+    public CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos) {
+        return queue.leaseWithoutTimeout(max, waitNanos);
+    }
+
+    @Override
     public void awaitReturns(long nanos) {
         node.consumers.awaitReturns(queue.name(), nanos);
     }

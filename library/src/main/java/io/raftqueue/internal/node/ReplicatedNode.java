@@ -2,6 +2,7 @@ package io.raftqueue.internal.node;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftqueue.ClosedException;
+import io.raftqueue.Handler;
 import io.raftqueue.JoinOutcome;
 import io.raftqueue.MessageState;
 import io.raftqueue.MessageStatus;
@@ -269,13 +270,8 @@ public final class ReplicatedNode
     }
 
     @Override
-    public void disableLeaseOnArrival() {
-        consumers.disableLeaseOnArrival();
-    }
-
-    @Override
-    public boolean isFetching(String queue) {
-        return consumers.isFetching(queue);
+    public <T> Worker subscribeUntilIdle(RaftQueue<T> queue, WorkerOptions options, Handler<T> handler) {
+        return ((ReplicatedQueue<T>) queue).subscribeUntilIdle(options, handler);
     }
 
     @Override

@@ -74,6 +74,7 @@ import org.slf4j.LoggerFactory;
 final class ReplicatedQueue<T> implements RaftQueue<T> {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedQueue.class);
     private static final long FOREVER = Long.MAX_VALUE;
+    private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
     final ReplicatedNode node;
     private final String name;
@@ -392,6 +393,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             Executor completionExecutor,
             Function<List<FetchedMessage>, R> converter) {
         var caller = new Caller<>(handle.lifecycle, max, view.timeoutNanos, completionExecutor, converter);
+        return enter(mode, caller, waitNanos);
+    }
+
+    private <R extends @Nullable Object> Caller<R> enter(FetchMode mode, Caller<R> caller, long waitNanos) {
         node.consumers.enter(name, mode.leases() ? mode.named(view.consumer.get()) : mode, caller, waitNanos);
         return caller;
     }
@@ -468,6 +473,11 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return fetchAsync(view.workerMode, max, waitNanos, Runnable::run, leases::deliveries);
     }
 
+    CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos) {
+        var caller = new Caller<>(handle.lifecycle, max, MAX_TIMEOUT.toNanos(), Runnable::run, leases::deliveries);
+        return enter(view.workerMode, caller, waitNanos);
+    }
+
     @Override
     public CompletableFuture<List<String>> settleAsync(Collection<String> receipts, Settlement settlement) {
         return Calls.orFailed(() -> {
@@ -484,6 +494,10 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     @Override
     public Worker subscribe(WorkerOptions options, int max, Duration fill, BatchHandler<T> handler) {
         return subscribe(options, Work.batches(max, fill, options.maxRun(), handler));
+    }
+
+    Worker subscribeUntilIdle(WorkerOptions options, Handler<T> handler) {
+        return subscribe(options, Work.oneByOne(node.traces.around(handler)).pausingWhenIdle());
     }
 
     private Worker subscribe(WorkerOptions options, Work<T> work) {
@@ -651,7 +665,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
 
     @Override
     public RaftQueue<T> withTimeout(Duration deadline) {
-        if (deadline.isNegative() || deadline.isZero() || deadline.compareTo(Duration.ofDays(365)) > 0) {
+        if (deadline.isNegative() || deadline.isZero() || deadline.compareTo(MAX_TIMEOUT) > 0) {
             throw new IllegalArgumentException(
                     "the deadline is " + TimeText.of(deadline) + ": it must be positive and at most 365d");
         }

@@ -127,7 +127,7 @@ final class AtomicSend {
             TrackedMessage waiting = earlier != null || target.queue == null
                     ? null
                     : deliverableHolder(
-                            target.queue, target.queue.tracked.names().hash(name));
+                            target.queue, target.queue.tracked.names().hash(name), item);
             if (earlier != null || waiting != null) {
                 if (keeps(item, waiting)) {
                     return;
@@ -143,20 +143,33 @@ final class AtomicSend {
     }
 
     /** Returns the waiting message that a send of this name replaces or keeps. Any other holder only loses the name. */
-    private @Nullable TrackedMessage deliverableHolder(QueueData queue, UUID name) {
+    private @Nullable TrackedMessage deliverableHolder(QueueData queue, UUID name, OutgoingMessage item) {
         TrackedMessage waiting = queue.tracked.names().waiting(name);
         boolean isAcked = waiting != null && queue.uid() == ackedQueue && waiting.id == ackedId;
+        if (waiting != null
+                && waiting.hasOpenDelivery()
+                && wantsToKeep(item)
+                && queues.rules().keepsOnlyDeliverable()) {
+            return null; // its lease has expired, but a late ack would still remove it
+        }
         return waiting == null || isAcked || DeliveryRules.isExhausted(queue, waiting) ? null : waiting;
     }
 
     /**
-     * Whether a named send leaves the waiting message. One that has expired is replaced, because it is never delivered.
+     * Whether a named send leaves the waiting message. One that expires before it can be delivered is replaced.
      *
      * @param waiting null for an earlier message of this command
      */
     private boolean keeps(OutgoingMessage item, @Nullable TrackedMessage waiting) {
-        return item.scheduling().onName() == Scheduling.OnName.KEEP
-                && (waiting == null || !waiting.hasExpired(batch.time));
+        if (waiting == null) {
+            return wantsToKeep(item);
+        }
+        long readyAt = queues.rules().keepsOnlyDeliverable() ? Math.max(batch.time, waiting.until) : batch.time;
+        return wantsToKeep(item) && !waiting.hasExpired(readyAt);
+    }
+
+    private static boolean wantsToKeep(OutgoingMessage item) {
+        return item.scheduling().onName() == Scheduling.OnName.KEEP;
     }
 
     private @Nullable Refusal validate(Settings settings, OutgoingMessage item) {
@@ -242,7 +255,7 @@ final class AtomicSend {
     private SendOutcome takeName(QueueData queue, OutgoingMessage item) {
         UUID name =
                 queue.tracked.names().hash(Objects.requireNonNull(item.message().name()));
-        TrackedMessage waiting = deliverableHolder(queue, name);
+        TrackedMessage waiting = deliverableHolder(queue, name, item);
         TrackedMessage leased = queue.tracked.names().leased(name);
         long leasedId = leased == null ? 0 : leased.id;
         if (waiting == null) {

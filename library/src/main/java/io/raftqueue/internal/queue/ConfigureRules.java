@@ -35,7 +35,7 @@ final class ConfigureRules {
             return new Result.Refused(Refusal.TOO_MANY_QUEUES);
         }
         batch.queues.touched.add(queue);
-        queue.setSettings(after, batch.time);
+        queue.setSettings(after, batch.time, batch.queues.rules());
         batch.sends.keys.windowChanged(queue, before.get(Setting.DEDUPLICATION_WINDOW), batch.time);
         QueueMetadata metadata = queue.metadata();
         if (options != null && !(after.equals(before) && labels.equals(metadata.labels()))) {

@@ -245,7 +245,7 @@ final class MessageTable {
                 | (message.available ? AVAILABLE : 0)
                 | (message.fenced ? FENCED : 0)
                 | (message.redelivered ? REDELIVERED : 0)
-                | (message.entry > 0 && !message.fenced ? OPEN : 0)
+                | (message.hasOpenDelivery() ? OPEN : 0)
                 | (message.priority << PRIORITY_SHIFT)
                 | (name != null ? NAMED : 0)
                 | (message.lostName ? LOST_NAME : 0)

@@ -437,14 +437,16 @@ final class QueueData {
         return settings;
     }
 
-    void setSettings(ReplicatedQueueStats.Settings changed, long time) {
+    void setSettings(ReplicatedQueueStats.Settings changed, long time, Rules rules) {
         settings = changed;
         if (changed.get(Setting.RATE_MESSAGES) == 0) {
             rateLimit = null;
         } else if (rateLimit == null) {
             rateLimit = new TokenBucket(changed, 1, time);
         } else if (!rateLimit.hasRateOf(changed)) {
-            rateLimit = new TokenBucket(changed, Math.min(1, rateLimit.tokens()), time);
+            rateLimit = rules.carriesRateCredit()
+                    ? rateLimit.withRateOf(changed, time)
+                    : new TokenBucket(changed, Math.min(1, rateLimit.tokens()), time);
         }
     }
 

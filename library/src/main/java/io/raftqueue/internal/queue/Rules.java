@@ -27,6 +27,8 @@ package io.raftqueue.internal.queue;
  *     few idempotency keys have a reserve
  * @param purgesInSteps whether a large purge leaves the release of bodies to later entries
  * @param allowsMoreQueues whether the default limit on queues is {@link QueueState#MAX_QUEUES}
+ * @param keepsOnlyDeliverable whether a named send keeps a waiting message only if it is certain to be delivered again
+ * @param carriesRateCredit whether a change of the rate limit keeps the part of a token that has accrued
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -46,6 +48,8 @@ record Rules(
         boolean isolatesQueues,
         boolean purgesInSteps,
         boolean allowsMoreQueues,
+        boolean keepsOnlyDeliverable,
+        boolean carriesRateCredit,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -91,6 +95,8 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
+                level8,
                 level8,
                 level8,
                 level8,

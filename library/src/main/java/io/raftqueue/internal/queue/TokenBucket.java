@@ -29,6 +29,14 @@ final class TokenBucket {
         this.refilledAt = time;
     }
 
+    /** Returns a bucket with another rate that holds what this one has accrued, up to one token. */
+    TokenBucket withRateOf(ReplicatedQueueStats.Settings settings, long time) {
+        refill(time);
+        var changed = new TokenBucket(settings, 0, time);
+        changed.credit = Math.min(credit, period) * changed.period / period;
+        return changed;
+    }
+
     boolean hasRateOf(ReplicatedQueueStats.Settings settings) {
         return messages == settings.get(Setting.RATE_MESSAGES) && period == settings.get(Setting.RATE_PERIOD);
     }

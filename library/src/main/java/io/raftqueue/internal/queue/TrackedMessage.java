@@ -96,6 +96,11 @@ final class TrackedMessage {
         return one == null || (other != null && other.id < one.id) ? other : one;
     }
 
+    /** Whether the latest delivery can still be settled, even if its lease has expired. */
+    boolean hasOpenDelivery() {
+        return entry > 0 && !fenced;
+    }
+
     /** Invalidates the receipt of the latest delivery. */
     void fence() {
         fenced = true;

@@ -1,6 +1,9 @@
 package io.raftqueue.internal.spi;
 
+import io.raftqueue.Handler;
 import io.raftqueue.RaftQueue;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
 import java.time.Duration;
 
 /** What the {@code work} command needs from the workers of a client. */
@@ -14,11 +17,8 @@ public interface WorkerControl {
     <T> RaftQueue<T> withWorkerLease(RaftQueue<T> queue, Duration lease);
 
     /**
-     * Makes a client wait for a message first and lease it then, at the cost of a round trip. Otherwise an idle worker
-     * always has a lease request pending, so {@link #isFetching} is always true.
+     * Starts a worker that {@linkplain Worker#isPaused pauses} when it is idle: all its messages are settled, and a
+     * lease after that found nothing.
      */
-    void disableLeaseOnArrival();
-
-    /** Whether messages of this queue may be on their way to the callers, or back. Never blocks. */
-    boolean isFetching(String queue);
+    <T> Worker subscribeUntilIdle(RaftQueue<T> queue, WorkerOptions options, Handler<T> handler);
 }

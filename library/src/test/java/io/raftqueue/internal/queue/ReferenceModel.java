@@ -516,7 +516,9 @@ final class ReferenceModel {
         }
         if (then.get(Setting.RATE_MESSAGES) != queue.setting(Setting.RATE_MESSAGES)
                 || then.get(Setting.RATE_PERIOD) != queue.setting(Setting.RATE_PERIOD)) {
-            queue.credit = Math.min(1, queue.tokens()) * then.get(Setting.RATE_PERIOD);
+            long period = queue.setting(Setting.RATE_PERIOD);
+            long accrued = queue.setting(Setting.RATE_MESSAGES) == 0 ? period : Math.min(period, queue.credit);
+            queue.credit = accrued * then.get(Setting.RATE_PERIOD) / period;
         }
         queue.deadLetterQueue = target;
         queue.settings.putAll(then);
@@ -838,7 +840,16 @@ final class ReferenceModel {
     }
 
     private boolean keeps(OutgoingMessage sending, Message waiting) {
-        return waiting != null && sending.scheduling().onName() == Scheduling.OnName.KEEP && !hasExpired(waiting);
+        return waiting != null
+                && sending.scheduling().onName() == Scheduling.OnName.KEEP
+                && !hasExpired(waiting)
+                && (waiting.expires == 0 || waiting.expires > waiting.until);
+    }
+
+    /** Whether the send neither keeps nor replaces the message that has its name. */
+    private static boolean passesOver(ModelQueue queue, OutgoingMessage sending, Message holder) {
+        return isExhausted(queue, holder)
+                || (holder.receiptValid && sending.scheduling().onName() == Scheduling.OnName.KEEP);
     }
 
     /** What a queue would hold after a send. */
@@ -906,8 +917,8 @@ final class ReferenceModel {
         Message waiting = draft.live.stream()
                 .filter(other ->
                         other.name != null && other.name.equals(message.name) && other.state != StoredState.LEASED)
-                .filter(other -> !isExhausted(draft.queue, other))
-                .findFirst()
+                .filter(other -> !passesOver(draft.queue, sending, other))
+                .reduce((older, newer) -> newer)
                 .orElse(null);
         if (!keeps(sending, waiting)) {
             draft.live.remove(waiting);
@@ -938,7 +949,8 @@ final class ReferenceModel {
     private SendOutcome store(ModelQueue queue, OutgoingMessage sending, Message acked) {
         String name = name(sending);
         Message holder = name == null ? null : queue.holder(name);
-        Message waiting = holder == null || holder == acked || isExhausted(queue, holder) ? null : queue.waiting(name);
+        Message waiting =
+                holder == null || holder == acked || passesOver(queue, sending, holder) ? null : queue.waiting(name);
         long leasedId = name == null ? 0 : queue.leasedId(name);
         if (keeps(sending, waiting)) {
             return new SendOutcome(waiting.id, SendOutcome.Kind.KEPT, 0, leasedId);

@@ -55,7 +55,6 @@ public final class LocalConsumers {
     private final Queue<WaitingCallers> discarded = new ConcurrentLinkedQueue<>();
 
     private volatile int sweepAt = 64;
-    private volatile boolean leaseOnArrivalDisabled;
 
     /** Stopped when callers are rejected, also in new wait queues; closed when the backend no longer responds. */
     final Lifecycle lifecycle = new Lifecycle();
@@ -139,20 +138,6 @@ public final class LocalConsumers {
     public void onHandleClosed(Lifecycle handle, String queue, Supplier<RuntimeException> reason) {
         waitQueuesOf(queue)
                 .forEach(callers -> callers.stop(caller -> caller.waiting && caller.owner == handle, reason));
-    }
-
-    /** Stops proposing fetches that the backend holds until a message arrives. */
-    public void disableLeaseOnArrival() {
-        leaseOnArrivalDisabled = true;
-    }
-
-    boolean leasesOnArrival() {
-        return client != null && !leaseOnArrivalDisabled;
-    }
-
-    /** Returns whether a fetch from this queue is unresolved, or its messages are being handed over or returned. */
-    public boolean isFetching(String queue) {
-        return waitQueuesOf(queue).stream().anyMatch(WaitingCallers::isFetching);
     }
 
     public int inFlight(String queue) {

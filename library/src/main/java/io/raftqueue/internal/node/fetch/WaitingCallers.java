@@ -301,7 +301,7 @@ final class WaitingCallers {
     /** Proposes a fetch that waits for a message for each of the first uncovered callers, while the backend allows. */
     @GuardedBy("this")
     private void proposeWaiting(List<Runnable> outside) {
-        if (!mode.leases() || !consumers.leasesOnArrival() || waitQueue.coversCallerThatIsNotWaiting()) {
+        if (!mode.leases() || consumers.client == null || waitQueue.coversCallerThatIsNotWaiting()) {
             return;
         }
         for (Caller<?> next = waitQueue.firstUncovered; next != null && next.waiting; next = waitQueue.firstUncovered) {
@@ -654,7 +654,7 @@ final class WaitingCallers {
     }
 
     /** Returns whether messages are being fetched, however slowly, handed over or returned. */
-    synchronized boolean isFetching() {
+    private synchronized boolean isFetching() {
         return !fetches.isEmpty() || !handovers.isEmpty();
     }
 

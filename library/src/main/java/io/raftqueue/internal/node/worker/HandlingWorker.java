@@ -192,7 +192,9 @@ final class HandlingWorker<T> implements Worker {
     }
 
     private void lease(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request) {
-        CompletableFuture<Deliveries<T>> response = Calls.start(() -> queue.lease(request.max, request.waitNanos));
+        CompletableFuture<Deliveries<T>> response = Calls.start(() -> work.pausesWhenIdle()
+                ? queue.leaseWithoutTimeout(request.max, request.waitNanos)
+                : queue.lease(request.max, request.waitNanos));
         boolean cancelled;
         synchronized (lock) {
             responses.put(request, response);
@@ -506,6 +508,9 @@ final class HandlingWorker<T> implements Worker {
         report((machine, now) -> {
             if (mayBeLimited) {
                 machine.deferPrefetch();
+            }
+            if (work.pausesWhenIdle()) {
+                machine.pauseWhenIdle();
             }
             machine.start(now);
         });

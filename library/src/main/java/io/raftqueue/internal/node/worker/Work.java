@@ -14,9 +14,10 @@ import java.util.Objects;
  *
  * @param maxBatchSize the maximum number of messages per invocation
  * @param fillNanos how long to wait for more messages after the first
+ * @param pausesWhenIdle whether the worker pauses when it holds nothing and finds nothing to lease
  * @param <T> the payload type
  */
-public record Work<T>(int maxBatchSize, long fillNanos, Invoker<T> handler) {
+public record Work<T>(int maxBatchSize, long fillNanos, boolean pausesWhenIdle, Invoker<T> handler) {
 
     /** Passes the messages of one invocation to the user's handler. */
     @FunctionalInterface
@@ -25,7 +26,7 @@ public record Work<T>(int maxBatchSize, long fillNanos, Invoker<T> handler) {
     }
 
     public static <T> Work<T> oneByOne(Handler<T> handler) {
-        return new Work<>(1, 0, (source, messages) -> handler.handle(messages.get(0)));
+        return new Work<>(1, 0, false, (source, messages) -> handler.handle(messages.get(0)));
     }
 
     public static <T> Work<T> batches(int max, Duration fill, Duration maxRun, BatchHandler<T> handler) {
@@ -37,6 +38,11 @@ public record Work<T>(int maxBatchSize, long fillNanos, Invoker<T> handler) {
             throw new IllegalArgumentException("fill is " + TimeText.of(fill)
                     + ": it must not be negative, and must be shorter than maxRun, " + TimeText.of(maxRun));
         }
-        return new Work<>(max, Calls.nanos(fill), (source, messages) -> handler.handle(source.asBatch(messages)));
+        return new Work<>(
+                max, Calls.nanos(fill), false, (source, messages) -> handler.handle(source.asBatch(messages)));
+    }
+
+    public Work<T> pausingWhenIdle() {
+        return new Work<>(maxBatchSize, fillNanos, true, handler);
     }
 }

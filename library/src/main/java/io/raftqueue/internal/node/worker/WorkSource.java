@@ -36,6 +36,9 @@ public interface WorkSource<T> {
      */
     CompletableFuture<Deliveries<T>> lease(int max, long waitNanos);
 
+    /** Like {@link #lease}, but the response may take any time after the wait, as large messages on a slow link do. */
+    CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos);
+
     /** Waits up to {@code nanos} until the messages of cancelled leases are back in the queue. Ignores interrupts. */
     void awaitReturns(long nanos);
 

@@ -40,6 +40,9 @@ final class WorkerMachine<M extends HeldMessage> {
     /** From this round-trip time on, a message would notice that no request is waiting at the server. */
     private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
+    /** How long the requests of a worker that {@linkplain #pauseWhenIdle pauses when idle} wait while it is busy. */
+    private static final long BUSY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     private static final int MAX_RESUBMISSIONS = 5;
     private static final long RESUBMIT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -98,6 +101,11 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Whether handlers are held back until prefetched redeliveries have been returned; see {@link #shed}. */
     private boolean shedding;
+
+    private boolean pausesWhenIdle;
+
+    /** The last request that was made while the worker held nothing. If it gets no message, the worker is idle. */
+    private @Nullable LeaseRequest idleCheck;
 
     private int extensionsInFlight;
     private long lastExtensionNanos;
@@ -166,6 +174,11 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Prefetches nothing until the first response, which says how much the queue allows. Call it before the start. */
     void deferPrefetch() {
         prefetch.onLimits(-1, 0);
+    }
+
+    /** Makes the worker pause when it holds nothing and has since found nothing to lease. Call it before the start. */
+    void pauseWhenIdle() {
+        pausesWhenIdle = true;
     }
 
     void start(long now) {
@@ -239,6 +252,7 @@ final class WorkerMachine<M extends HeldMessage> {
         state = old.isClosed() && old.state != State.DRAINING ? State.CLOSING : old.state;
         state = state == State.DISCONNECTED ? State.ACTIVE : state; // the next lease fails again
         concurrency = old.concurrency;
+        pausesWhenIdle = old.pausesWhenIdle;
         deferPrefetch();
         for (Task<M> task : handlers) {
             running.add(task);
@@ -269,6 +283,8 @@ final class WorkerMachine<M extends HeldMessage> {
             settlements.release(messages, now);
         } else if (!messages.isEmpty()) {
             admit(messages, request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
+        } else if (request == idleCheck) {
+            state = State.PAUSED;
         }
         advance(now);
     }
@@ -612,6 +628,13 @@ final class WorkerMachine<M extends HeldMessage> {
         if (shedding || leaseBackoff.isSet()) {
             return;
         }
+        if (pausesWhenIdle && running.isEmpty() && buffer.size() == 0 && settlements.messages() == 0) {
+            // An earlier request may have missed a message that the last ack unblocked.
+            if (requests.isEmpty()) {
+                idleCheck = request(Math.min(concurrency * batchSize, DeliveryCommand.MAX_DELIVERIES), 0, false, now);
+            }
+            return;
+        }
         int window = prefetch.window(concurrency, buffer, now);
         int slots = concurrency - running.size() - buffer.size();
         int forSlots = slots * batchSize + (slots < 0 || buffer.isFilling(now) ? buffer.lastRoom() : 0);
@@ -625,12 +648,18 @@ final class WorkerMachine<M extends HeldMessage> {
                 max > 0;
                 max = nextRequestSize(wanted, forSlots, window)) {
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
-            var request = new LeaseRequest(max, buffer.fillRemaining(now), max > forSlots, now);
-            requests.add(request);
-            emit(new Effect.Lease<>(request));
+            long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
+            request(max, waitNanos, max > forSlots, now);
             wanted -= max;
             forSlots -= max;
         }
+    }
+
+    private LeaseRequest request(int max, long waitNanos, boolean prefetches, long now) {
+        var request = new LeaseRequest(max, waitNanos, prefetches, now);
+        requests.add(request);
+        emit(new Effect.Lease<>(request));
+        return request;
     }
 
     /**

@@ -222,4 +222,21 @@ class PrefetchTest {
         queue.runUntil(() -> queue.acked == 1 || !queue.dead.isEmpty());
         assertThat(queue.dead).isEmpty();
     }
+
+    /** The queue is empty while the last failure travels, and only a lease that follows it finds the message again. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 8})
+    void aWorkerPausesOnlyWhenItHasFoundNothingAfterItsLastSettlement(int concurrency) {
+        queue.send(20, 100);
+        SimulatedWorker worker = worker(WorkerOptions.of(concurrency), 20, QUICK);
+        worker.machine.pauseWhenIdle();
+        worker.ending = message -> message.id() == 20 && message.deliveryCount() < 4 ? Ending.THROWS : Ending.RETURNS;
+        int[] commands = {0};
+        worker.failure = () -> ++commands[0] % 3 == 0 ? Failure.TRANSIENT : null;
+
+        queue.runUntil(() -> worker.machine.state() == WorkerMachine.State.PAUSED);
+
+        assertThat(queue.acked).isEqualTo(20);
+        assertThat(queue.waitingRequests()).isZero();
+    }
 }

@@ -27,6 +27,7 @@ import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Phaser;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -226,8 +227,9 @@ final class LegacyQueueClient implements QueueClient {
     }
 
     @Override
-    public Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job) {
-        var worker = new PollingWorker(queue, lease, job);
+    public Worker subscribe(
+            String queue, int concurrency, Duration lease, @Nullable String name, boolean untilIdle, Job job) {
+        var worker = new PollingWorker(queue, lease, untilIdle, job);
         for (int i = 0; i < concurrency; i++) {
             worker.addThread();
         }
@@ -251,12 +253,15 @@ final class LegacyQueueClient implements QueueClient {
     private final class PollingWorker implements Worker {
         private final String queue;
         private final Duration lease;
+        private final boolean untilIdle;
         private final Job job;
+        private final AtomicInteger jobs = new AtomicInteger();
         private final Set<Thread> busy = ConcurrentHashMap.newKeySet();
         private final Phaser threads = new Phaser(1);
         private volatile boolean stopped;
 
-        PollingWorker(String queue, Duration lease, Job job) {
+        PollingWorker(String queue, Duration lease, boolean untilIdle, Job job) {
+            this.untilIdle = untilIdle;
             this.queue = queue;
             this.lease = lease;
             this.job = job;
@@ -270,13 +275,16 @@ final class LegacyQueueClient implements QueueClient {
         }
 
         private void run() {
+            boolean retrying = false;
             try {
                 while (!stopped) {
                     try {
-                        processNext();
+                        processNext(retrying);
+                        retrying = false;
                         workerFailure = null;
                     } catch (CommandFailure e) {
-                        workerFailure = e.exitCode() == CommandFailure.NOT_FOUND ? null : e;
+                        retrying = e.exitCode() != CommandFailure.NOT_FOUND;
+                        workerFailure = retrying ? e : null;
                         busy.remove(Thread.currentThread());
                         Thread.sleep(WORKER_PAUSE_MILLIS);
                     }
@@ -288,7 +296,15 @@ final class LegacyQueueClient implements QueueClient {
             }
         }
 
-        private void processNext() throws InterruptedException {
+        private void processNext(boolean retrying) throws InterruptedException {
+            if (untilIdle && !busy.contains(Thread.currentThread())) {
+                // A lease that waits could get a message while the worker reports that it is idle.
+                Thread.sleep(WORKER_PAUSE_MILLIS);
+                if (jobs.get() == 0 && !retrying) {
+                    return;
+                }
+                busy.add(Thread.currentThread());
+            }
             boolean wasBusy = busy.contains(Thread.currentThread());
             List<Leased> next = lease(queue, 1, wasBusy ? Duration.ZERO : WORKER_WAIT, lease);
             if (next.isEmpty()) {
@@ -296,9 +312,12 @@ final class LegacyQueueClient implements QueueClient {
                 return;
             }
             busy.add(Thread.currentThread());
+            jobs.incrementAndGet();
             try (var keeper = LeaseKeeper.start(LegacyQueueClient.this, queue, next, lease)) {
                 String action = action(job.run(next.get(0)));
                 boolean unused = settle(once.retryingFor(WORKER_RETRY_TIMEOUT), queue, next.get(0), action, "");
+            } finally {
+                jobs.decrementAndGet();
             }
         }
 
@@ -311,6 +330,15 @@ final class LegacyQueueClient implements QueueClient {
         public void pause() {
             stopped = true;
         }
+
+        @Override
+        public boolean isPaused() {
+            return untilIdle && busy.isEmpty();
+        }
+
+        /** Nothing needs to be done: these nodes hold no messages back, and busy threads lease until they find none. */
+        @Override
+        public void resume() {}
 
         @Override
         public void close() {

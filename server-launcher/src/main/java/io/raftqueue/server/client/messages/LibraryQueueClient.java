@@ -2,6 +2,7 @@ package io.raftqueue.server.client.messages;
 
 import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
+import io.raftqueue.Handler;
 import io.raftqueue.KeyReusedException;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
@@ -286,14 +287,15 @@ final class LibraryQueueClient implements QueueClient {
     }
 
     @Override
-    public Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job) {
+    public Worker subscribe(
+            String queue, int concurrency, Duration lease, @Nullable String name, boolean untilIdle, Job job) {
         RaftQueue<EncodedMessage> handle = handle(queue);
         var options = WorkerOptions.of(concurrency).maxRun(MAX_RUN).drain(DRAIN);
-        return WorkerControl.of(handle)
-                .withWorkerLease(handle, lease)
-                .subscribe(
-                        name == null ? options : options.name(name),
-                        delivery -> settle(delivery, job.run(Leased.of(delivery))));
+        WorkerOptions named = name == null ? options : options.name(name);
+        WorkerControl control = WorkerControl.of(handle);
+        RaftQueue<EncodedMessage> view = control.withWorkerLease(handle, lease);
+        Handler<EncodedMessage> handler = delivery -> settle(delivery, job.run(Leased.of(delivery)));
+        return untilIdle ? control.subscribeUntilIdle(view, named, handler) : view.subscribe(named, handler);
     }
 
     private static void settle(Delivery<EncodedMessage> delivery, Settlement outcome) {
@@ -327,16 +329,6 @@ final class LibraryQueueClient implements QueueClient {
         } catch (RaftQueueException e) {
             throw toFailure(e);
         }
-    }
-
-    @Override
-    public void disableLeaseOnArrival(String queue) {
-        WorkerControl.of(handle(queue)).disableLeaseOnArrival();
-    }
-
-    @Override
-    public boolean isFetching(String queue) {
-        return WorkerControl.of(handle(queue)).isFetching(queue);
     }
 
     @Override

@@ -85,19 +85,13 @@ public interface QueueClient extends AutoCloseable {
      * Starts a worker that extends its leases for as long as its jobs run.
      *
      * @param name the name that operators see, or null for the default
+     * @param untilIdle whether it {@linkplain Worker#isPaused pauses} when it has settled all its messages and finds no
+     *     more
      */
-    Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, Job job);
+    Worker subscribe(String queue, int concurrency, Duration lease, @Nullable String name, boolean untilIdle, Job job);
 
     /** Whether messages are ready that this client's workers do not count as running. Throws if they cannot lease. */
     boolean hasBacklog(String queue);
-
-    /** Makes {@link #isFetching} false while workers wait on an empty queue. Call this before {@link #subscribe}. */
-    default void disableLeaseOnArrival(String queue) {}
-
-    /** Whether leased messages may be in transit, so that they count neither as ready nor as running. */
-    default boolean isFetching(String queue) {
-        return false;
-    }
 
     /** Whether the queue had ready messages and a limit on deliveries at the last call, and was not paused. */
     default boolean isHeldBack(String queue) {

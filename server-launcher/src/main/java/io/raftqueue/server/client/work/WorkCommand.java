@@ -64,9 +64,6 @@ public final class WorkCommand extends SingleQueueCommand {
     private static final long IDLE_CHECK_MILLIS = 20;
     private static final long HEALTH_CHECK_MILLIS = 2_000;
 
-    /** Ready messages cannot always be leased, as when the queue has used up its share of the heap. */
-    private static final Duration MAX_IDLE = Duration.ofSeconds(5);
-
     /** How long a running worker outlasts a rejection of its token, which the rotation of a token file may cause. */
     private static final Duration REJECTION_GRACE_PERIOD = Duration.ofSeconds(30);
 
@@ -134,10 +131,6 @@ public final class WorkCommand extends SingleQueueCommand {
     /** Whether the workers are being closed, so that no command may start. */
     private volatile boolean draining;
 
-    /** Whether the latest workers have started a command. */
-    private volatile boolean madeProgress;
-
-    private volatile long lastHandledNanos;
     /** Whether the command has been executed successfully at least once, whatever its result. */
     private volatile boolean everRan;
 
@@ -171,12 +164,8 @@ public final class WorkCommand extends SingleQueueCommand {
         try (var children = new ChildProcesses()) {
             Signals.onSignal(signal -> onSignal(signal, children));
             try (QueueClient client = connect(cluster)) {
-                while (client != null && !isStopping()) {
+                if (client != null && !isStopping()) {
                     work(client, lease, leased -> handle(children, timeout, leased));
-                    // After progress, the last ack may have unblocked the next message of its group.
-                    if (!isStopping() && !madeProgress && !client.isFetching(queue) && isEmpty(client, lease)) {
-                        break;
-                    }
                 }
             }
         }
@@ -203,9 +192,7 @@ public final class WorkCommand extends SingleQueueCommand {
                     throw check.toFailure(response);
                 }
                 QueueClient client = QueueClient.open(cluster, CALL_TIMEOUT, "receive");
-                if (untilEmpty) {
-                    client.disableLeaseOnArrival(queue);
-                }
+
                 onSuccess();
                 return client;
             } catch (CommandFailure e) {
@@ -220,16 +207,15 @@ public final class WorkCommand extends SingleQueueCommand {
 
     /** Runs workers until the command stops or, with {@code --until-empty}, they are idle. */
     private void work(QueueClient client, Duration lease, QueueClient.Job job) throws InterruptedException {
-        draining = false;
-        madeProgress = false;
-        lastHandledNanos = System.nanoTime();
+
         var workers = new ArrayList<Worker>();
         try {
             for (int remaining = parallel; remaining > 0; remaining -= MAX_CONCURRENCY) {
-                workers.add(client.subscribe(queue, Math.min(remaining, MAX_CONCURRENCY), lease, name, job));
+                workers.add(
+                        client.subscribe(queue, Math.min(remaining, MAX_CONCURRENCY), lease, name, untilEmpty, job));
             }
             while (!stop.await(untilEmpty ? IDLE_CHECK_MILLIS : HEALTH_CHECK_MILLIS, MILLISECONDS)) {
-                if (isIdle(client, workers) && untilEmpty) {
+                if (isDone(client, workers)) {
                     break;
                 }
             }
@@ -243,37 +229,25 @@ public final class WorkCommand extends SingleQueueCommand {
         }
     }
 
-    private boolean isIdle(QueueClient client, List<Worker> workers) {
+    /** Checks the connection, and returns whether the workers have paused because there is nothing left to do. */
+    private boolean isDone(QueueClient client, List<Worker> workers) {
         if (workers.stream().anyMatch(worker -> worker.running() > 0)) {
             lastAcceptedNanos = System.nanoTime();
+            workers.forEach(Worker::resume); // the others help if more messages arrive
             return false;
         }
+        boolean idle = workers.stream().allMatch(Worker::isPaused);
         try {
             boolean backlog = client.hasBacklog(queue);
             onSuccess();
-            // Checked in the order in which a message moves: ready, in transit, running.
-            return !client.isFetching(queue)
-                    && workers.stream().allMatch(worker -> worker.running() == 0)
-                    && !client.isHeldBack(queue) // the lease of isEmpty would use up what the limit allows next
-                    && (!backlog || System.nanoTime() - lastHandledNanos > MAX_IDLE.toNanos());
-        } catch (CommandFailure e) {
-            onFailure(e);
-            return false;
-        }
-    }
-
-    /** Only a lease proves that nothing can be leased: workers also count as idle after {@link #MAX_IDLE}. */
-    private boolean isEmpty(QueueClient client, Duration lease) throws InterruptedException {
-        try {
-            List<Leased> next = client.lease(queue, 1, Duration.ZERO, lease);
-            if (!next.isEmpty()) {
-                client.settle(queue, next, Settlement.release());
-            }
-            return next.isEmpty() && !client.isHeldBack(queue);
-        } catch (CommandFailure e) {
-            if (e.exitCode() == CommandFailure.NOT_FOUND) {
+            if (idle && !client.isHeldBack(queue)) {
                 return true;
             }
+            if (backlog) {
+                workers.forEach(Worker::resume);
+            }
+            return false;
+        } catch (CommandFailure e) {
             onFailure(e);
             return false;
         }
@@ -305,13 +279,13 @@ public final class WorkCommand extends SingleQueueCommand {
         try {
             return draining || isStopping() ? Settlement.release() : run(children, timeout, leased);
         } finally {
-            lastHandledNanos = System.nanoTime();
+
             handling.decrementAndGet();
         }
     }
 
     private Settlement run(ChildProcesses children, Duration timeout, Leased leased) throws InterruptedException {
-        madeProgress = true;
+
         MessageProcess process;
         try {
             process = MessageProcess.start(children, command, queue, leased);
