@@ -80,7 +80,6 @@ final class CertsCommand implements Callable<Integer> {
                     + " node02=queue2.internal");
         }
         PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
-        warnOfUnderscores(nodes, spec.commandLine().getErr());
         Instant now = Instant.now();
         try {
             CertificateDirectory folder = CertificateDirectory.open(Path.of(directory), cluster, now);
@@ -106,18 +105,6 @@ final class CertsCommand implements Callable<Integer> {
         } catch (IllegalStateException | IOException e) {
             throw CommandFailure.runtime("cannot issue certificates for " + cluster + ": " + CommandFailure.oneLine(e));
         }
-    }
-
-    /** Such a name is not an error, because members can use it among themselves. */
-    private static void warnOfUnderscores(Map<String, List<Host>> nodes, PrintWriter err) {
-        nodes.values().stream()
-                .flatMap(List::stream)
-                .map(Host::name)
-                .filter(name -> name.contains("_"))
-                .distinct()
-                .forEach(name -> err.println("warning: the queue commands and Java clients cannot connect to " + name
-                        + ", because it has an underscore: give the node a name with a dash, or an IP address, too"));
-        err.flush();
     }
 
     private static void printAuthority(CertificateDirectory folder, Instant now, PrintWriter out) {

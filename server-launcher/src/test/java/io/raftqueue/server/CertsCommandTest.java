@@ -68,11 +68,11 @@ class CertsCommandTest {
     }
 
     @Test
-    void hostNameWithUnderscoreGetsAWarning() {
+    void hostNameMayHaveAnUnderscore() {
         CommandResult result = certs("-cluster=shop", "node_1=queue_1.internal", "node_2=queue-2.internal");
 
         assertThat(result.exitCode()).isZero();
-        assertThat(result.err()).contains("queue_1.internal", "underscore").hasLineCount(1);
+        assertThat(result.err()).isEmpty();
     }
 
     @Test

@@ -18,8 +18,13 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
 import java.util.List;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class ServerConnection {
     private static final int CONNECT_MILLIS = 2_000;
     private static final int BUFFER_BYTES = 16 << 10;
+
+    /** The type of a DNS name among the subject alternative names. */
+    private static final Integer DNS_NAME = 2;
 
     /** Bounds each write, because the JDK copies it into a native buffer that each thread retains. */
     private static final int CHUNK_BYTES = 128 << 10;
@@ -134,11 +142,35 @@ final class ServerConnection {
     private Socket startTls(Socket plain, SSLContext tls) throws IOException {
         var socket = (SSLSocket) tls.getSocketFactory()
                 .createSocket(plain, server.hostPort().host(), server.hostPort().port(), true);
+        if (server.hostPort().host().contains("_")) {
+            socket.startHandshake();
+            checkExactName(socket, server.hostPort().host());
+            return socket;
+        }
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;
+    }
+
+    /**
+     * The JDK's check rejects every name with an underscore, as Docker Compose makes them. This one accepts no
+     * wildcards. The handshake has verified the certificate itself.
+     */
+    private static void checkExactName(SSLSocket socket, String host) throws SSLException {
+        Collection<List<?>> names;
+        try {
+            names = ((X509Certificate) socket.getSession().getPeerCertificates()[0]).getSubjectAlternativeNames();
+        } catch (CertificateParsingException e) {
+            throw new SSLException("the names in the server's certificate are malformed", e);
+        }
+        if (names == null
+                || names.stream()
+                        .noneMatch(
+                                name -> name.get(0).equals(DNS_NAME) && host.equalsIgnoreCase((String) name.get(1)))) {
+            throw new SSLHandshakeException("No subject alternative DNS name matching " + host + " found.");
+        }
     }
 
     private byte[] head(HttpRequest request) {

@@ -12,6 +12,7 @@ import io.raftqueue.internal.tls.NodeTls;
 import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.FreePorts;
 import io.raftqueue.simulation.TestAuthority;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -19,6 +20,7 @@ import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -283,5 +285,42 @@ class ConnectionPoolTest {
         assertThat(requests)
                 .containsExactly(
                         "GET http://queue_1.invalid:3000/queue/ HTTP/1.1", "CONNECT queue_1.invalid:3000 HTTP/1.1");
+    }
+
+    @Test
+    void aHostNameWithAnUnderscoreIsVerified(@TempDir Path directory) throws Exception {
+        ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
+        var authority = new TestAuthority("shop");
+        Path serverPem = authority.issue("queue_1.invalid").writeTo(directory.resolve("server.pem"));
+        Path ca = TestAuthority.write(directory.resolve("ca.pem"), TestAuthority.pem(authority.certificate));
+        try (NodeTls tls = NodeTls.ofServer(Tls.pem(serverPem));
+                var named = new ConnectionPool(
+                        address("queue_1.invalid:3000"), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads);
+                var other = new ConnectionPool(
+                        address("queue_2.invalid:3000"), ClientTrust.of(Tls.trust(ca)), Clock.SYSTEM, threads)) {
+            var unused = threads.submit(() -> answerThroughTunnel(tls));
+            assertThat(get(named, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS)).isEqualTo("ok");
+
+            unused = threads.submit(() -> answerThroughTunnel(tls));
+            assertThatThrownBy(() -> get(other, LONG_TIMEOUT_MILLIS, LONG_TIMEOUT_MILLIS))
+                    .isInstanceOf(NotSentException.class)
+                    .hasStackTraceContaining("No subject alternative DNS name matching queue_2.invalid");
+        }
+    }
+
+    /** Plays both the proxy and the server behind it. */
+    private byte[] answerThroughTunnel(NodeTls tls) throws IOException {
+        try (Socket client = server.accept()) {
+            var connect = new StringBuilder();
+            while (!connect.toString().endsWith("\r\n\r\n")) {
+                connect.append((char) new DataInputStream(client.getInputStream()).readByte());
+            }
+            client.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            Socket socket = tls.https().getSocketFactory().createSocket(client, null, false);
+            socket.getOutputStream()
+                    .write("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nok"
+                            .getBytes(StandardCharsets.US_ASCII));
+            return socket.getInputStream().readAllBytes();
+        }
     }
 }
