@@ -90,7 +90,9 @@ final class DescribedBean extends StandardEmitterMBean {
 
     @Override
     protected int getImpact(MBeanOperationInfo info) {
-        return info.getName().startsWith("browse") || info.getName().equals("find")
+        return info.getName().startsWith("browse")
+                        || info.getName().equals("find")
+                        || info.getName().equals("consumers")
                 ? MBeanOperationInfo.INFO
                 : MBeanOperationInfo.ACTION;
     }

@@ -5,6 +5,7 @@ import io.raftqueue.NodeOptions;
 import io.raftqueue.NotAllowedException;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
@@ -44,8 +45,10 @@ public final class CommandChecks {
      * enforce.
      */
     public static void check(Command command, ClientPermissions permissions, NodeOptions options) {
-        check(permissions, role(command), command.queue());
-        command.forEachOtherQueue(other -> check(permissions, ClientRole.SEND, other));
+        Operation operation = operation(command);
+        Operation.Caller caller = (role, queue) -> check(permissions, role, queue);
+        operation.authorize(caller, command.queue(), null);
+        command.forEachOtherQueue(other -> operation.authorize(caller, command.queue(), other));
         if (command instanceof Command.PutBack) {
             return; // size limits are for new messages: these may be older than a lowered limit
         }
@@ -145,18 +148,24 @@ public final class CommandChecks {
 
     /** Returns the role that a client needs for the command's queue. */
     public static ClientRole role(Command command) {
+        return operation(command).role();
+    }
+
+    private static Operation operation(Command command) {
         if (command.isInternal()) {
             throw new IllegalArgumentException("only members may submit this command");
         } else if (command instanceof Command.Take
                 || command instanceof Command.PutBack
                 || command instanceof DeliveryCommand.Lease
                 || command instanceof DeliveryCommand.SettleCommand) {
-            return ClientRole.RECEIVE;
+            return Operation.RECEIVE;
+        } else if (command instanceof Command.Configure) {
+            return Operation.CONFIGURE;
         }
         return command instanceof Command.Send
                         || command instanceof Command.SendAll
                         || command instanceof SendingCommand
-                ? ClientRole.SEND
-                : ClientRole.ADMIN;
+                ? Operation.SEND
+                : Operation.MANAGE;
     }
 }

@@ -4,11 +4,13 @@ import io.raftqueue.internal.access.AccessList;
 import io.raftqueue.internal.access.Audit;
 import io.raftqueue.internal.access.Client;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -111,7 +113,7 @@ final class GuardedBeans implements InvocationHandler {
                     throw accessDenied(client, "an MBean cannot be a listener");
                 }
             }
-            case "invoke" -> checkOperation(client, (ObjectName) args[0], String.valueOf(args[1]));
+            case "invoke" -> checkOperation(client, (ObjectName) args[0], String.valueOf(args[1]), (Object[]) args[2]);
             default -> throw accessDenied(client, method.getName() + " is not allowed over remote JMX");
         }
         try {
@@ -161,13 +163,18 @@ final class GuardedBeans implements InvocationHandler {
         if (!bean.getDomain().equals(RAFTQUEUE_DOMAIN)) {
             return false;
         }
-        String queue = bean.getKeyProperty("name");
-        return queue == null
-                ? client.mayEverywhere(role)
-                : client.may(role, queue.startsWith("\"") ? ObjectName.unquote(queue) : queue);
+        String queue = queue(bean);
+        return queue == null ? client.mayEverywhere(role) : client.may(role, queue);
     }
 
-    private void checkOperation(Client client, ObjectName bean, String operation) throws JMException {
+    /** Returns null for the bean of a node. */
+    private static @Nullable String queue(ObjectName bean) {
+        String name = bean.getKeyProperty("name");
+        return name != null && name.startsWith("\"") ? ObjectName.unquote(name) : name;
+    }
+
+    private void checkOperation(Client client, ObjectName bean, String operation, Object @Nullable [] arguments)
+            throws JMException {
         if (bean.getDomain().equals(JAVA_DOMAIN)) {
             if (!canSee(client, bean)
                     || !"Threading".equals(bean.getKeyProperty("type"))
@@ -185,12 +192,45 @@ final class GuardedBeans implements InvocationHandler {
         boolean readOnly = overloads.length > 0
                 && Arrays.stream(overloads).allMatch(info -> info.getImpact() == MBeanOperationInfo.INFO);
         if (!readOnly) {
-            if (!may(client, ClientRole.ADMIN, bean)) {
-                throw accessDenied(
-                        client, operation + " needs role admin, and this client has only: " + client.allowed());
+            List<String> texts = arguments == null
+                    ? List.of()
+                    : Stream.of(arguments).map(String::valueOf).toList();
+            String action =
+                    Audit.shortened("JMX " + operation + " of " + bean + (texts.isEmpty() ? "" : " with " + texts));
+            try {
+                authorizeChange(client, queue(bean), operation, texts);
+            } catch (SecurityException denied) {
+                Audit.log(client.name(), from, action + " refused");
+                throw denied;
             }
-            Audit.log(client.name(), from, "JMX " + operation + " of " + bean);
+            Audit.log(client.name(), from, action);
         }
+    }
+
+    private static void authorizeChange(Client client, @Nullable String queue, String method, List<String> arguments) {
+        String has = ", and this client has only: " + client.allowed();
+        if (queue == null) {
+            if (!client.mayEverywhere(ClientRole.ADMIN)) {
+                throw accessDenied(client, method + " needs role admin" + has);
+            }
+            return;
+        }
+        Operation operation = switch (method) {
+            case "changeSetting", "resetSetting" -> Operation.CONFIGURE;
+            case "cancel" -> Operation.SEND;
+            default -> Operation.MANAGE;
+        };
+        boolean setsTarget = operation == Operation.CONFIGURE
+                && arguments.size() == 2
+                && arguments.get(0).equals("deadLetterQueue");
+        Operation.Caller caller = (role, name) -> {
+            if (!client.may(role, name)) {
+                throw accessDenied(
+                        client,
+                        method + " needs role " + role.word() + (name.equals(queue) ? "" : " for queue " + name) + has);
+            }
+        };
+        operation.authorize(caller, queue, setsTarget ? arguments.get(1).trim() : null);
     }
 
     private static SecurityException accessDenied(Client client, String reason) {

@@ -1,6 +1,7 @@
 package io.raftqueue.internal.http.auth;
 
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,10 @@ public record Permission(@Nullable ClientRole role, Scope scope, String queue, b
 
     public static Permission onQueueInPath(ClientRole role) {
         return new Permission(role, Scope.QUEUE_IN_PATH, "");
+    }
+
+    public static Permission onQueueInPath(Operation operation) {
+        return onQueueInPath(operation.role());
     }
 
     public static Permission onQueue(ClientRole role, String queue) {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
 import com.fasterxml.jackson.core.JsonParser;
@@ -15,6 +14,7 @@ import io.raftqueue.RaftQueue;
 import io.raftqueue.Sends;
 import io.raftqueue.Settlement;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -65,8 +65,9 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
         addSettleRoute(routes, "reject", call -> Settlement.reject(call.uri().parameter("reason")), "reason");
         addSettleRoute(routes, "extend", DeliveryRoutes::extend, "lease");
         routes.numbered("POST", "/queues/{}/deliveries:ack", Permission.onQueueInPath(RECEIVE), this::ackAll);
-        routes.numbered("POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(ADMIN), this::requeue);
-        routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(ADMIN), this::delete);
+        routes.numbered(
+                "POST", "/queues/{}/messages:requeue", Permission.onQueueInPath(Operation.MANAGE), this::requeue);
+        routes.numbered("DELETE", "/queues/{}/messages/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
     }
 
     private CompletableFuture<Response> lease(Call call) {

@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -10,6 +9,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -29,9 +29,10 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
         routes.on(
                 "POST",
                 "/queues/{}/dead/{}/requeue",
-                Permission.onQueueInPath(ADMIN).withPayload(),
+                Permission.onQueueInPath(Operation.MANAGE).withPayload(),
                 this::requeueEdited);
-        routes.numbered("POST", "/queues/{}/messages/{}/release", Permission.onQueueInPath(ADMIN), this::release);
+        routes.numbered(
+                "POST", "/queues/{}/messages/{}/release", Permission.onQueueInPath(Operation.MANAGE), this::release);
         routes.read("/queues/{}/consumers", Permission.onQueueInPath(BROWSE), this::consumers);
     }
 

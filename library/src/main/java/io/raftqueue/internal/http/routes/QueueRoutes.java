@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 import static io.raftqueue.internal.access.ClientRole.RECEIVE;
 
@@ -14,6 +13,7 @@ import io.raftqueue.TakenMessages;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -60,12 +60,12 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
     void addTo(RestRoutes routes) {
         routes.read("/queues", Permission.onAnyQueue(BROWSE), this::list);
         routes.read("/queues/{}", Permission.onQueueInPath(BROWSE), this::show);
-        routes.on("PUT", "/queues/{}", Permission.onQueueInPath(ADMIN), this::configure);
-        routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(ADMIN), this::delete);
+        routes.on("PUT", "/queues/{}", Permission.onQueueInPath(Operation.CONFIGURE), this::configure);
+        routes.on("DELETE", "/queues/{}", Permission.onQueueInPath(Operation.MANAGE), this::delete);
         new SendRoutes(node, this).addTo(routes);
         routes.on("POST", "/queues/{}/receive", Permission.onQueueInPath(RECEIVE), this::receive);
         routes.read("/queues/{}/messages", Permission.onQueueInPath(BROWSE), this::browse);
-        routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(ADMIN), this::purge);
+        routes.numbered("DELETE", "/queues/{}/messages", Permission.onQueueInPath(Operation.MANAGE), this::purge);
         new DeliveryRoutes(node, this).addTo(routes);
         new SearchRoutes(node, this, new ScanThrottle(blocking)).addTo(routes);
         new OperatorRoutes(node, this).addTo(routes);
@@ -305,9 +305,7 @@ record QueueRoutes(RaftNode node, Executor blocking, QueueReports reports) {
                     "the body has no settings, such as {\"maxMessages\":1000,\"lease\":\"30s\"}: "
                             + Json.errorMessage(e));
         }
-        if (update.deadLetterQueue() != null) { // the leader will send to it on the client's behalf
-            call.principal().check(ClientRole.SEND, update.deadLetterQueue());
-        }
+        Operation.CONFIGURE.authorize(call.principal()::check, name, update.deadLetterQueue());
         boolean exists = node.queueStats(name) != null;
         RawQueues raw = NodeInternals.of(node).rawQueues();
         CompletableFuture<Void> done;

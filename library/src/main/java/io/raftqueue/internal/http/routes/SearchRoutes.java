@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.routes;
 
-import static io.raftqueue.internal.access.ClientRole.ADMIN;
 import static io.raftqueue.internal.access.ClientRole.BROWSE;
 
 import io.raftqueue.MessageState;
@@ -8,6 +7,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
@@ -47,12 +47,12 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
         routes.on(
                 "POST",
                 "/queues/{}/dead-letters:requeue",
-                Permission.onQueueInPath(ADMIN),
+                Permission.onQueueInPath(Operation.MANAGE),
                 call -> change(call, "requeued", bulk::requeueDeadLetters));
         routes.on(
                 "POST",
                 "/queues/{}/dead-letters:delete",
-                Permission.onQueueInPath(ADMIN),
+                Permission.onQueueInPath(Operation.MANAGE),
                 call -> change(call, "deleted", bulk::deleteDeadLetters));
     }
 
