@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param key the idempotency key: 1 to 128 printable ASCII characters, or null. Within the queue's
  *     {@link QueueSettings#deduplicationWindow()}, a message with this key is stored only once, no matter how often and
  *     through which member it is sent
- * @param headers metadata that is delivered with the message
+ * @param headers metadata that is delivered with the message. The reserved headers of a received message, such as
+ *     {@code :priority}, are ignored, except that {@code :group} is rejected, because dropping it would lose the order
  * @param group the message group: 1 to 128 characters, or null. Messages of a group are delivered one at a time and in
  *     order, without blocking other groups. After a failure, the next message waits until the failed one is processed
  *     or dead-lettered
@@ -63,10 +64,8 @@ public record SendOptions(
             throw new IllegalArgumentException("a group name must have 1 to 128 characters, not " + group.length());
         }
         for (String header : headers.keySet()) {
-            if (ReservedHeaders.isReserved(header) && !ReservedHeaders.isOptionWithoutComponent(header)) {
-                throw new IllegalArgumentException("header \"" + header
-                        + "\" is not usable: names that start with a colon are reserved; omit it, and set a"
-                        + " group with group(message.group())");
+            if (!ReservedHeaders.isIgnoredInOptions(header) && !ReservedHeaders.isOptionWithoutComponent(header)) {
+                ReservedHeaders.checkedNotReserved(header);
             }
         }
         check("delay", delay);
@@ -85,6 +84,10 @@ public record SendOptions(
         if (group != null && (at != null || (delay != null && !delay.isZero()))) {
             throw new IllegalArgumentException(
                     "a message in a group cannot be delayed, because a group is delivered in order");
+        }
+        if (!headers.isEmpty() && headers.keySet().stream().anyMatch(ReservedHeaders::isIgnoredInOptions)) {
+            headers = new LinkedHashMap<>(headers);
+            headers.keySet().removeIf(ReservedHeaders::isIgnoredInOptions);
         }
         headers = Map.copyOf(headers);
     }

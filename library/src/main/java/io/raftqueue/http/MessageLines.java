@@ -51,6 +51,9 @@ public final class MessageLines {
                     .append(stored.remaining().toMillis())
                     .append("ms\"");
         }
+        if (status.state() == MessageState.DELAYED && status.until() != null) {
+            extraFields.append(",\"delayedUntil\":\"").append(status.until()).append('"');
+        }
         if (stored.timeToLive() != null) {
             extraFields
                     .append(",\"ttl\":\"")

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row of {@link QueueMXBean#browse}.
+ * A row of {@link QueueMXBean#browse}. A text that starts with {@code <html>} is preceded by a space, so that consoles show
+ * it as it is.
  *
  * @param state ready, leased, delayed or dead
  * @param deliveries the number of times it was leased
@@ -86,21 +87,22 @@ public record MessageRow(
                 message.id(),
                 status.state().name().toLowerCase(Locale.ROOT),
                 status.deliveryCount(),
-                orEmpty(status.heldBy()),
+                asText(status.heldBy()),
                 status.until() == null ? "" : status.until().toString(),
                 status.reason() == null ? "" : status.reason().name().toLowerCase(Locale.ROOT),
-                orEmpty(status.error()),
+                asText(status.error()),
                 message.sentAt().toString(),
-                message.contentType(),
-                orEmpty(message.key()),
-                orEmpty(group),
+                asText(message.contentType()),
+                asText(message.key()),
+                asText(group),
                 headers.toString(),
                 message.payload().length,
-                preview(message.payload()));
+                asText(preview(message.payload())));
     }
 
-    private static String orEmpty(@Nullable String text) {
-        return text == null ? "" : text;
+    /** Swing consoles render a string that starts with the html tag as a web page, and fetch its images. */
+    static String asText(@Nullable String text) {
+        return text == null ? "" : text.regionMatches(true, 0, "<html>", 0, 6) ? " " + text : text;
     }
 
     private static String preview(byte[] payload) {

@@ -11,6 +11,7 @@ import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.settings.NodeSettings;
 import io.raftqueue.internal.settings.QueueDefinition;
 import io.raftqueue.internal.settings.QueueSetting;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -180,6 +181,22 @@ final class QueueBean implements QueueMXBean {
     }
 
     @Override
+    public long getMaxMessageBytes() {
+        return stat(stats -> stats.settings().maxMessageBytes());
+    }
+
+    @Override
+    public long getMaxLeased() {
+        return stat(stats -> stats.settings().maxLeased());
+    }
+
+    @Override
+    public double getRateLimitPerSecond() {
+        QueueStats stats = node.queueStats(name);
+        return stats == null ? 0 : QueueMetric.rateLimitPerSecond(stats);
+    }
+
+    @Override
     public boolean isPaused() {
         return stat(stats -> stats.settings().paused() ? 1 : 0) == 1;
     }
@@ -250,6 +267,7 @@ final class QueueBean implements QueueMXBean {
                 .map(consumer -> Objects.requireNonNullElse(consumer.name(), "unnamed") + " through "
                         + Objects.requireNonNullElse(consumer.member(), "a removed member") + ": " + consumer.leased()
                         + " leased, from message " + consumer.firstId())
+                .map(MessageRow::asText)
                 .toList();
     }
 

@@ -98,6 +98,36 @@ public interface QueueMXBean {
     @Description("Sends are rejected once the queue holds this many payload bytes; 0 means no limit")
     long getMaxBytes();
 
+    /**
+     * Returns the setting {@code maxMessageBytes}.
+     *
+     * @since 0.4.0
+     */
+    @Description("Larger messages are rejected; 0 means that only the limit of the node applies")
+    default long getMaxMessageBytes() {
+        return 0;
+    }
+
+    /**
+     * Returns the setting {@code maxLeased}.
+     *
+     * @since 0.4.0
+     */
+    @Description("At most this many messages are leased at a time; 0 means no limit")
+    default long getMaxLeased() {
+        return 0;
+    }
+
+    /**
+     * Returns the setting {@code rateLimit} in deliveries per second.
+     *
+     * @since 0.4.0
+     */
+    @Description("Deliveries per second that the rateLimit allows; 0 means no limit")
+    default double getRateLimitPerSecond() {
+        return 0;
+    }
+
     @Description("Whether the queue is paused: nothing can be received or leased, but sends still work")
     boolean isPaused();
 

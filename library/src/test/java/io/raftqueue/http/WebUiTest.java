@@ -17,6 +17,7 @@ import io.raftqueue.Role;
 import io.raftqueue.SendOptions;
 import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
+import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.AccessFile;
 import io.raftqueue.internal.settings.QueueSetting;
@@ -27,6 +28,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -213,6 +215,32 @@ class WebUiTest {
         page.locator("summary").first().click();
         assertThat(page.locator(".detail pre"))
                 .hasText("{\n  \"id\": 12345678901234567890,\n  \"price\": 1.0,\n  \"all\": []\n}");
+    }
+
+    @Test
+    void directionOverridesAreShownInsteadOfApplied() {
+        RaftQueue<String> queue = queue("reversed");
+        queue.send("a\u202eb");
+        deadLetter(queue, "failed \u202e");
+
+        Page page = open("#/queues/reversed/dead");
+
+        assertThat(page.locator("table.errors")).containsText("failed \\u202e");
+        assertThat(page.locator("summary .line")).hasText("a\\u202eb");
+        queue.deadLetters().purge();
+    }
+
+    @Test
+    void saveGivesTheStoredBytes() throws IOException {
+        byte[] stored = "{ \"a\" : 1 }\n".getBytes(StandardCharsets.UTF_8);
+        NODES.get(0)
+                .queue("saved", PayloadCodec.raw())
+                .send(new EncodedMessage(0, stored, "application/json", Map.of(), Instant.EPOCH, null));
+        Page page = open("#/queues/saved/search?id=1");
+
+        Path file = page.waitForDownload(() -> button(page, "Save").click()).path();
+
+        assertThat(Files.readAllBytes(file)).isEqualTo(stored);
     }
 
     private static void send(Page page, String text) {

@@ -11,6 +11,7 @@ import io.raftqueue.internal.node.SingleNodeFixture;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -50,6 +51,31 @@ class NodeBeansTest {
         beans.close();
         lone.close();
         assertThat(names()).isEmpty();
+    }
+
+    /** Swing renders a string that starts with this tag as a web page, and fetches its images. */
+    @Test
+    void usersTextStaysTextInAConsole() throws Exception {
+        String html = "<HTML><b>Ada</b>";
+        var orders = lone.queue();
+        orders.send(html, SendOptions.none().key(html).group(html));
+        orders.leaseAsync(Duration.ofSeconds(30)).join().reject(html);
+        await().until(() -> names().contains(ORDERS));
+
+        CompositeData row = ((CompositeData[]) invoke(ORDERS, "browseDead", 1))[0];
+
+        assertThat(row.getAll(new String[] {"payload", "key", "group", "error"}))
+                .containsOnly(" " + html);
+    }
+
+    @Test
+    void limitsAreAttributes() throws Exception {
+        lone.queue().changeSettings(Map.of("rateLimit", "30/m", "maxLeased", "4", "maxMessageBytes", "2048"));
+        await().until(() -> names().contains(ORDERS));
+
+        assertThat(attribute(ORDERS, "RateLimitPerSecond")).isEqualTo(0.5);
+        assertThat(attribute(ORDERS, "MaxLeased")).isEqualTo(4L);
+        assertThat(attribute(ORDERS, "MaxMessageBytes")).isEqualTo(2_048L);
     }
 
     private Set<String> names() {

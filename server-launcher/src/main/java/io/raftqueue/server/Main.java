@@ -132,14 +132,14 @@ public final class Main {
             throw failure;
         }
         if (expected.exitCode() == CommandFailure.USAGE) {
-            int code = usage(CommandFailure.oneLine(expected), command);
+            int code = usage(Output.escapeControls(CommandFailure.oneLine(expected)), command);
             if (!expected.remedy().isEmpty()) {
                 command.getErr().println("\n" + expected.remedy());
             }
             return code;
         }
         if (expected.exitCode() != 0) {
-            command.getErr().println(CommandFailure.oneLine(expected));
+            command.getErr().println(Output.escapeControls(CommandFailure.oneLine(expected)));
         }
         return expected.exitCode();
     }

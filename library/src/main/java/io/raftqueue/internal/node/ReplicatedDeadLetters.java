@@ -59,9 +59,16 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         queue.awaitReadBarrier();
         MessageBody original = readDead(id);
         return original != null
-                && submitRequeue(new DeliveryCommand.RequeueEdited(
-                                queue.name(), id, queue.withPayload(original, payload)))
-                        == 1;
+                && submitRequeue(new DeliveryCommand.RequeueEdited(queue.name(), id, edited(original, payload))) == 1;
+    }
+
+    /** Returns the body with another payload, which must be within the queue's limit like that of a send. */
+    MessageBody edited(MessageBody original, T payload) {
+        MessageBody edited = queue.withPayload(original, payload);
+        if (node.settingValues(queue.name()).isTooLarge(edited)) {
+            throw node.refusals.of(queue.name(), new Result.Refused(Result.Refusal.TOO_LARGE));
+        }
+        return edited;
     }
 
     /** Returns the body of a dead letter, or null if there is none with this id. */

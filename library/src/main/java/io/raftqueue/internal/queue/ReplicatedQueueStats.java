@@ -121,7 +121,7 @@ public record ReplicatedQueueStats(
             return limit == 0 ? MAX_LEASED : (int) limit;
         }
 
-        boolean isTooLarge(MessageBody message) {
+        public boolean isTooLarge(MessageBody message) {
             long limit = get(Setting.MAX_MESSAGE_BYTES);
             return limit > 0 && message.size() > limit;
         }

@@ -93,12 +93,7 @@ public record QueueMetric(String name, String description, Reader reader) {
             queue(
                     "rate_limit",
                     "Deliveries per second that the queue's rateLimit allows, or 0 if it has none: a backlog that drains at this rate needs no more workers",
-                    queue -> {
-                        RateLimit limit = queue.settings().rateLimit();
-                        return limit == null
-                                ? 0
-                                : 1000.0 * limit.messages() / limit.period().toMillis();
-                    }),
+                    QueueMetric::rateLimitPerSecond),
             queue(
                     "dead_lettered_total",
                     "Messages dead-lettered: they reached the delivery limit, were rejected or expired",
@@ -116,6 +111,12 @@ public record QueueMetric(String name, String description, Reader reader) {
 
     private static QueueMetric queue(String name, String description, ToDoubleFunction<QueueStats> value) {
         return new QueueMetric("raftqueue_queue_" + name, description, (queue, node) -> value.applyAsDouble(queue));
+    }
+
+    /** Returns 0 if the queue has no rate limit. */
+    public static double rateLimitPerSecond(QueueStats queue) {
+        RateLimit limit = queue.settings().rateLimit();
+        return limit == null ? 0 : 1000.0 * limit.messages() / limit.period().toMillis();
     }
 
     private static double sendsRefused(QueueStats queue, @Nullable RaftNode node) {

@@ -58,6 +58,21 @@ public final class ReservedHeaders {
         return OPTIONS.indexOf(header) > OPTIONS.indexOf(NAME);
     }
 
+    /** Whether {@code SendOptions} ignores this header, so that all headers of a received message can be copied. */
+    public static boolean isIgnoredInOptions(String header) {
+        return header.equals(PRIORITY) || header.equals(NAME) || DESCRIPTIVE.contains(header);
+    }
+
+    /** Returns the name, or throws IllegalArgumentException if it is reserved. */
+    public static String checkedNotReserved(String header) {
+        if (isReserved(header)) {
+            throw new IllegalArgumentException("header \"" + header
+                    + "\" is not usable: names that start with a colon are reserved; omit it, and set a"
+                    + " group with group(message.group())");
+        }
+        return header;
+    }
+
     /** Returns the priority in a value of {@link #PRIORITY}; 0 if it is missing or malformed. */
     public static int priority(@Nullable String digit) {
         return digit == null || digit.length() != 1 ? 0 : Math.max(0, "0123456789".indexOf(digit.charAt(0)));

@@ -10,6 +10,9 @@ export function s(name, attributes, ...children) {
   return populate(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
 }
 
+/** Spells out the controls with which a message could reverse the page's own text that follows it. */
+const visible = text => String(text).replace(/[\u202a-\u202e\u2066-\u2069]/g, c => `\\u${c.charCodeAt(0).toString(16)}`);
+
 function populate(element, attributes, children) {
   for (const [name, value] of Object.entries(attributes ?? {})) {
     if (name.startsWith('on')) {
@@ -18,14 +21,17 @@ function populate(element, attributes, children) {
       element.setAttribute(name, value === true ? '' : value);
     }
   }
-  element.append(...children.flat().filter(child => child != null && child !== false));
+  const shown = children.flat().filter(child => child != null && child !== false);
+  // The content of a textarea is saved again, so it must stay as it is.
+  element.append(...shown.map(child => typeof child === 'string' && element.localName !== 'textarea' ? visible(child) : child));
   return element;
 }
 
 /** Sets the text of an element only if it differs, to preserve the user's selection. */
 export function setText(element, text) {
-  if (element.textContent !== String(text)) {
-    element.textContent = text;
+  const shown = visible(text ?? '');
+  if (element.textContent !== shown) {
+    element.textContent = shown;
   }
 }
 

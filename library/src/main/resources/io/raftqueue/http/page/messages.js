@@ -164,7 +164,7 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
       h('dl', {}, properties.filter(([, value]) => value != null && value !== '')
         .map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, String(value))))),
       h('div', {class: 'buttons'},
-        h('button', {type: 'button', onclick: () => save(message, body)}, 'Save'),
+        h('button', {type: 'button', onclick: () => save(message, body).catch(error => toast(error.message, true))}, 'Save'),
         admin && state === 'dead' && h('button', {type: 'button', onclick: () => requeue(message)}, 'Requeue'),
         admin && state === 'dead' && body.kind !== 'bytes' && h('button', {type: 'button', onclick: () => edit(message)}, 'Edit and requeue…'),
         admin && state === 'delayed' && h('button', {type: 'button', onclick: () => release(message).catch(error => toast(error.message, true))}, 'Make ready'),
@@ -188,13 +188,17 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     });
   }
 
+  /** The listing shows JSON compacted. */
+  async function storedBytes(message) {
+    const {payloadBase64} = JSON.parse(await request('GET', `${queuePath(queue)}/messages/${message.id}?payload=exact`));
+    return Uint8Array.from(atob(payloadBase64), c => c.charCodeAt(0));
+  }
+
   async function edit(message) {
     let original;
     try {
-      // The listing shows JSON compacted, and an edit must start from the stored text.
-      const {payloadBase64} = JSON.parse(await request('GET', `${queuePath(queue)}/messages/${message.id}?payload=exact`));
       const charset = CHARSET.exec(message.contentType)?.[1] ?? 'utf-8';
-      original = new TextDecoder(charset).decode(Uint8Array.from(atob(payloadBase64), c => c.charCodeAt(0)));
+      original = new TextDecoder(charset).decode(await storedBytes(message));
     } catch (error) {
       toast(error.message, true);
       return;
@@ -219,9 +223,10 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     });
   }
 
-  function save(message, body) {
+  async function save(message, body) {
+    const stored = body.kind === 'JSON' ? await storedBytes(message) : body.sent;
     const link = h('a', {
-      href: URL.createObjectURL(new Blob([body.sent])),
+      href: URL.createObjectURL(new Blob([stored])),
       download: `${queue}-${message.id}.${{JSON: 'json', text: 'txt', bytes: 'bin'}[body.kind]}`,
     });
     link.click();

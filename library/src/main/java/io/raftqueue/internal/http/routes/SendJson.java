@@ -5,7 +5,7 @@ import io.raftqueue.SendOptions;
 import io.raftqueue.Sends;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.codec.PayloadCodec;
-import io.raftqueue.internal.access.ClientRole;
+import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
@@ -101,7 +101,9 @@ public final class SendJson {
             if (options.headers().containsKey(name)) {
                 throw Problem.MALFORMED.reject("Message-Header " + Uri.abbreviate(name) + " is given twice");
             }
-            options = options.header(name, header.substring(equals + 1).trim());
+            options = options.header(
+                    ReservedHeaders.checkedNotReserved(name),
+                    header.substring(equals + 1).trim());
         }
         for (String json : call.headers("Message-Headers")) {
             options = withJsonHeaders(options, json);
@@ -122,7 +124,9 @@ public final class SendJson {
                 if (all.headers().containsKey(header.getKey())) {
                     throw new IOException(Uri.abbreviate(header.getKey()) + " is given twice");
                 }
-                all = all.header(header.getKey(), MessageJson.text(header.getKey(), header.getValue()));
+                all = all.header(
+                        ReservedHeaders.checkedNotReserved(header.getKey()),
+                        MessageJson.text(header.getKey(), header.getValue()));
             }
         } catch (IOException e) {
             throw Problem.MALFORMED.reject(
@@ -169,7 +173,7 @@ public final class SendJson {
 
     /** Checks that the client may send to every queue, and returns the callback that adds the messages. */
     static Consumer<Sends> permitted(Call call, RaftNode node, List<Outgoing> outgoing) {
-        outgoing.forEach(item -> call.principal().check(ClientRole.SEND, String.valueOf(item.queue())));
+        outgoing.forEach(item -> Operation.SEND.authorize(call.principal()::check, String.valueOf(item.queue()), null));
         return sends -> {
             for (Outgoing item : outgoing) {
                 sends.send(
@@ -239,6 +243,7 @@ public final class SendJson {
             Map<String, String> headers = headers(headersJson);
             Map<String, String> reserved = ReservedHeaders.extractDescriptive(headers);
             message = new EncodedMessage(0, message.payload(), message.contentType(), reserved, Instant.EPOCH, null);
+            headers.keySet().forEach(ReservedHeaders::checkedNotReserved);
             options = new SendOptions(null, headers, null, null, null);
         }
         for (Map.Entry<String, byte[]> member : members.entrySet()) {

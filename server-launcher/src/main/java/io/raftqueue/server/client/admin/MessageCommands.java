@@ -2,6 +2,9 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.http.json.Json;
+import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
@@ -74,19 +77,48 @@ public final class MessageCommands {
         @Option(
                 names = "--content-type",
                 paramLabel = "TYPE",
-                description = "Content type, such as text/csv. Default: detected from the payload.")
+                description =
+                        "Content type, such as text/csv. Default: that of the dead letter; if it is plain text or bytes, detected from the payload.")
         private @Nullable String contentType;
+
+        private boolean converted;
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
             String path = path("dead") + "/requeue";
             byte[] payload = readPayload();
-            ClusterClient.Request request = server.connect()
-                    .skipUnresponsive()
-                    .post(path)
-                    .header("Content-Type", contentType == null ? "*/*" : contentType)
-                    .body(payload);
-            return execute(request, "requeued", "is edited and ready again");
+            ClusterClient client = server.connect().skipUnresponsive();
+            String before = contentType != null ? contentType : storedType(client);
+            String after = contentType != null ? contentType : typeAfterEdit(before, payload);
+            int code = execute(
+                    client.post(path).header("Content-Type", after).body(payload),
+                    "requeued",
+                    "is edited and ready again");
+            if (!after.equals(before)) {
+                server.output()
+                        .note("its content type changed from " + before + " to " + after
+                                + ": --content-type sets another");
+            }
+            return code;
+        }
+
+        private String storedType(ClusterClient client) throws InterruptedException {
+            JsonNode message = client.get(path("messages")).json();
+            if (!message.path("state").asText().equals("dead")) {
+                throw CommandFailure.notFound("there is no dead letter " + id + " in queue " + queue);
+            }
+            return message.path("contentType").asText();
+        }
+
+        /** Plain text and bytes are what a send detects in malformed JSON, which the edit may have corrected. */
+        private String typeAfterEdit(String before, byte[] payload) {
+            if (MessageJson.isJson(before) && !Json.isJson(payload)) {
+                throw CommandFailure.runtime("nothing was changed: the message is " + before
+                        + ", and stdin is not valid JSON; correct it, or pass --content-type");
+            }
+            boolean detected = before.equals(Response.TEXT) || before.equals(MessageJson.OCTETS);
+            String kept = converted ? before.replaceFirst("(?i)charset=[^;]*", "charset=utf-8") : before;
+            return MessageJson.contentType(detected ? null : kept, payload);
         }
 
         private byte[] readPayload() {
@@ -97,6 +129,7 @@ public final class MessageCommands {
                         && payload.length <= CommandCodec.MAX_BATCH_BYTES
                         && TextInput.charsetOfBom(payload) != null) {
                     payload = toUtf8(payload);
+                    converted = true;
                 }
             } catch (IOException e) {
                 throw CommandFailure.runtime("stdin cannot be read: " + CommandFailure.oneLine(e));

@@ -2,10 +2,12 @@ package io.raftqueue.server.client.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.raftqueue.internal.http.json.SettingsJson;
 import io.raftqueue.internal.settings.QueueSetting;
 import io.raftqueue.server.client.ClusterClient;
+import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.messages.BatchReader;
@@ -17,7 +19,9 @@ import io.raftqueue.server.client.terminal.Output;
 import io.raftqueue.server.client.terminal.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -55,11 +59,13 @@ public final class QueueCommands {
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            JsonNode queues = server.connect().get("/queues").json().path("queues");
+            ClusterClient client = server.connect();
+            JsonNode queues = client.get("/queues").json().path("queues");
             Output out = server.output();
             if (queues.isEmpty()) {
                 throw CommandFailure.notFound("there is no queue yet: the first send creates one");
             }
+            Map<String, JsonNode> overview = out.isJson() ? Map.of() : overview(client);
             var rows = new ArrayList<List<String>>();
             for (JsonNode queue : queues) {
                 out.json(queue);
@@ -71,10 +77,36 @@ public final class QueueCommands {
                         queue.path("delayed").asText(),
                         queue.path("dead").asText(),
                         age.equals("0") ? "-" : Output.approximate(Long.parseLong(age)),
-                        queue.path("settings").path("paused").asBoolean() ? "paused" : ""));
+                        remarks(queue, overview.getOrDefault(queue.path("name").asText(), MissingNode.getInstance()))));
             }
             out.table(List.of("NAME", "READY", "LEASED", "DELAYED", "DEAD", "OLDEST", ""), rows);
             return 0;
+        }
+
+        /** Returns the queues of the overview by name; none if the node is too old to have one. */
+        private static Map<String, JsonNode> overview(ClusterClient client) throws InterruptedException {
+            var queues = new HashMap<String, JsonNode>();
+            NodeClient.Response response = client.get("/overview").execute();
+            if (response.isSuccess()) {
+                response.json()
+                        .path("queues")
+                        .forEach(queue -> queues.put(queue.path("name").asText(), queue));
+            }
+            return queues;
+        }
+
+        private static String remarks(JsonNode queue, JsonNode overview) {
+            var remarks = new ArrayList<String>();
+            if (queue.path("settings").path("paused").asBoolean()) {
+                remarks.add("paused");
+            }
+            if (overview.path("blocked").asLong() > 0) {
+                remarks.add(overview.path("blocked").asLong() + " blocked");
+            }
+            if (overview.has("heldBackBy")) {
+                remarks.add("held back by " + overview.path("heldBackBy").asText());
+            }
+            return String.join(", ", remarks);
         }
     }
 

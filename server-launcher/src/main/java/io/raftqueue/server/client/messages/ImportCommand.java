@@ -478,7 +478,7 @@ public final class ImportCommand implements Callable<Integer> {
     private void warn(String text) {
         progress.clear();
         PrintWriter err = Objects.requireNonNull(spec).commandLine().getErr();
-        err.println(text);
+        err.println(Output.escapeControls(text));
         err.flush();
     }
 }

@@ -16,6 +16,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -151,7 +153,7 @@ record ImportedLine(
      * that exceeds the TTL.
      */
     private static void copyDurations(Map<String, byte[]> fields, Map<String, byte[]> sent) throws IOException {
-        Duration delay = time(fields.get("delay"));
+        Duration delay = remainingDelay(fields);
         Duration ttl = time(fields.get("ttl"));
         if (ttl != null) {
             sent.put("ttl", quoted(ttl.isZero() ? Duration.ofMillis(1) : ttl));
@@ -161,6 +163,21 @@ record ImportedLine(
                 && !fields.containsKey("group")
                 && (ttl == null || ttl.compareTo(delay) > 0)) {
             sent.put("delay", quoted(delay));
+        }
+    }
+
+    /** Returns the exported delay, less the time that has passed since the export; null if there is none. */
+    private static @Nullable Duration remainingDelay(Map<String, byte[]> fields) throws IOException {
+        Duration delay = time(fields.get("delay"));
+        String until = text(fields.get("delayedUntil"));
+        if (delay == null || until == null) {
+            return delay;
+        }
+        try {
+            Duration remaining = Duration.between(Instant.now(), Instant.parse(until));
+            return remaining.isNegative() ? Duration.ZERO : remaining.compareTo(delay) < 0 ? remaining : delay;
+        } catch (DateTimeParseException e) {
+            throw new JsonParseException(null, "delayedUntil is not a time such as 2030-01-31T12:00:00Z", e);
         }
     }
 

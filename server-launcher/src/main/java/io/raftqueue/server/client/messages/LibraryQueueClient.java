@@ -4,6 +4,7 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.Handler;
 import io.raftqueue.KeyReusedException;
+import io.raftqueue.MessageStatus;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.NotAllowedException;
@@ -196,9 +197,9 @@ final class LibraryQueueClient implements QueueClient {
             throws InterruptedException {
         var moves = new ArrayList<CompletableFuture<Boolean>>();
         List<Leased> first = batch.subList(0, call(to, target -> safeToPipeline(target, batch)));
-        Set<String> freeNames = call(to, target -> freeNames(target, first));
+        Set<Long> keepingNames = call(to, target -> keepingNames(handle(from), target, first));
         for (Leased leased : first) {
-            boolean keepsName = freeNames.remove(leased.name());
+            boolean keepsName = keepingNames.contains(leased.message().id());
             moves.add(Calls.start(() -> {
                         Outgoing copy = Outgoing.copyOf(leased, keepsName);
                         return handle(from)
@@ -216,14 +217,20 @@ final class LibraryQueueClient implements QueueClient {
         return moves;
     }
 
-    /** Returns those names of the messages that are known not to be in use in the target. */
-    private static Set<String> freeNames(RaftQueue<EncodedMessage> target, List<Leased> batch) {
-        var free = new HashSet<String>();
+    /**
+     * Returns the ids of the messages whose names are known to be theirs, and not to be in use in the target. A delivery
+     * has the name with which it was sent, even if a later send has taken that name.
+     */
+    private static Set<Long> keepingNames(
+            RaftQueue<EncodedMessage> source, RaftQueue<EncodedMessage> target, List<Leased> batch) {
+        var free = new HashSet<Long>();
         try {
             for (Leased leased : batch) {
                 String name = leased.name();
-                if (name != null && target.find(name) == null) {
-                    free.add(name);
+                MessageStatus<EncodedMessage> holder =
+                        name == null || target.find(name) != null ? null : source.find(name);
+                if (holder != null && holder.message().id() == leased.message().id()) {
+                    free.add(holder.message().id());
                 }
             }
         } catch (NotAllowedException sendOnly) {

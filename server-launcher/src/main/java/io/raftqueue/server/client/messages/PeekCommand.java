@@ -1,5 +1,6 @@
 package io.raftqueue.server.client.messages;
 
+import io.raftqueue.internal.http.monitoring.ErrorPattern;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
@@ -144,6 +145,9 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
     /** Pages through a queue. */
     private static final class Pager {
         static final int PAGE_SIZE = 100;
+        private static final int ERROR_WIDTH = 80;
+        private static final int BODY_WIDTH = 40;
+        private static final int NAME_WIDTH = 24;
 
         private ClusterClient client;
         private final String path;
@@ -250,29 +254,32 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
                 rows.add(
                         dead
                                 ? List.of("ID", "AGE", "DELIVERIES", "REASON", "ERROR", "BODY")
-                                : List.of("ID", "AGE", "STATE", "DELIVERIES", "BODY"));
+                                : List.of("ID", "AGE", "STATE", "DELIVERIES", "PRIORITY", "NAME", "BODY"));
             }
-            for (ReceivedMessage message : page) {
-                String deliveries = Output.orDash(message.text("deliveryCount"));
-                rows.add(
-                        dead
-                                ? List.of(
-                                        message.id(),
-                                        message.ago("sentAt"),
-                                        deliveries,
-                                        message.text("reason"),
-                                        Output.orDash(Output.escapeControls(message.text("error"))),
-                                        message.displayText(false))
-                                : List.of(
-                                        message.id(),
-                                        message.ago("sentAt"),
-                                        message.text("state"),
-                                        deliveries,
-                                        message.displayText(false)));
-            }
+            page.forEach(message -> rows.add(row(message)));
             if (!rows.isEmpty()) {
                 out.lines(Output.table(rows));
             }
+        }
+
+        private List<String> row(ReceivedMessage message) {
+            String deliveries = Output.orDash(message.text("deliveryCount"));
+            return dead
+                    ? List.of(
+                            message.id(),
+                            message.ago("sentAt"),
+                            deliveries,
+                            Output.orDash(message.text("reason")),
+                            Output.orDash(Output.cell(ErrorPattern.summary(message.text("error")), ERROR_WIDTH)),
+                            Output.cell(message.displayText(false), BODY_WIDTH))
+                    : List.of(
+                            message.id(),
+                            message.ago("sentAt"),
+                            message.text("state"),
+                            deliveries,
+                            Output.orDash(message.text("priority")),
+                            Output.orDash(Output.cell(message.text("name"), NAME_WIDTH)),
+                            message.displayText(false));
         }
     }
 }

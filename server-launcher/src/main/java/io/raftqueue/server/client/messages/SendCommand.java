@@ -9,6 +9,7 @@ import io.raftqueue.internal.http.json.MessageJson;
 import io.raftqueue.internal.http.json.SendResultJson;
 import io.raftqueue.internal.http.json.Timestamps;
 import io.raftqueue.internal.http.routes.SendJson;
+import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.internal.text.TimeLimits;
 import io.raftqueue.server.client.ClusterClient;
@@ -245,6 +246,7 @@ public final class SendCommand implements Callable<Integer> {
 
     private SendOptions options() {
         try {
+            headers.keySet().forEach(ReservedHeaders::checkedNotReserved);
             var options = new SendOptions(null, headers, group, duration("--delay", delay), duration("--ttl", ttl));
             if (contentType != null) {
                 SendJson.checkContentType(contentType);

@@ -196,6 +196,15 @@ public final class Output {
         return lines;
     }
 
+    /** Makes text from users safe for a terminal, and replaces its middle if it has more characters than the width. */
+    public static String cell(String text, int width) {
+        int[] escaped = escapeControls(text).codePoints().toArray();
+        int end = (width - 1) / 2;
+        return escaped.length <= width
+                ? new String(escaped, 0, escaped.length)
+                : new String(escaped, 0, width - 1 - end) + "…" + new String(escaped, escaped.length - end, end);
+    }
+
     /** Makes text from users safe for a terminal. */
     public static String escapeControls(String text) {
         var escaped = new StringBuilder();

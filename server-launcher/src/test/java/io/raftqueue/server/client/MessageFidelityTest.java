@@ -1,0 +1,169 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Message;
+import io.raftqueue.MessageState;
+import io.raftqueue.MessageStatus;
+import io.raftqueue.MessageTooLargeException;
+import io.raftqueue.NodeDirectory;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.MessageLines;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a message keeps when it is edited, moved, forwarded or imported, and how the commands show it. */
+class MessageFidelityTest extends ProxiedNodeFixture {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+
+    private final RaftQueue<EncodedMessage> raw = node.queue(name, PayloadCodec.raw());
+
+    private void send(String contentType, Map<String, String> headers) {
+        raw.send(new EncodedMessage(0, new byte[] {'1'}, contentType, headers, Instant.EPOCH, null));
+    }
+
+    private void reject(String error) {
+        raw.leaseAsync(WAIT).join().reject(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            application/xml              | <order/> | application/xml              | false
+            application/cloudevents+json | {}       | application/cloudevents+json | false
+            text/plain; charset=utf-8    | {}       | application/json             | true
+            """)
+    void anEditKeepsTheContentTypeOrSaysThatItChanges(String before, String body, String after, boolean warns) {
+        send(before, Map.of());
+        reject("wrong");
+
+        CommandRun edit = runWithStdin(List.of(body), "edit", name, "1");
+
+        assertThat(raw.find(1).message().contentType()).isEqualTo(after);
+        assertThat(edit.err().contains(after)).isEqualTo(warns);
+    }
+
+    @Test
+    void anEditRefusesMalformedJson() {
+        send("application/json", Map.of());
+        reject("wrong");
+
+        assertThat(runWithStdin(List.of("{\"id\":1,}"), "edit", name, "1").err())
+                .contains("--content-type");
+        assertThat(raw.deadLetters().size()).isEqualTo(1);
+    }
+
+    @Test
+    void anEditObeysMaxMessageBytes() {
+        queue.configure(settings -> settings.maxMessageBytes(1_024));
+        queue.send("small");
+        reject("wrong");
+        String large = "x".repeat(2_000);
+
+        assertThat(runWithStdin(List.of(large), "edit", name, "1").err()).contains("maxMessageBytes");
+        assertThatThrownBy(() -> queue.deadLetters().requeue(1, large)).isInstanceOf(MessageTooLargeException.class);
+        assertThat(raw.deadLetters().size()).isEqualTo(1);
+    }
+
+    @Test
+    void aMoveLeavesANameWithTheCurrentMessage() {
+        queue.send("old", SendOptions.none().name("offer"));
+        var old = queue.leaseAsync(WAIT).join();
+        queue.send("current", SendOptions.none().name("offer"));
+        old.release();
+
+        assertThat(run("move", name, name + "-2").code()).isZero();
+
+        assertThat(node.queue(name + "-2", PayloadCodec.string())
+                        .find("offer")
+                        .message()
+                        .payload())
+                .isEqualTo("current");
+    }
+
+    /** SQS derives the message id and the receive count from the origin. */
+    @Test
+    void aMovedDeadLetterStartsAnew() {
+        send("text/plain", Map.of(":origin", "jobs 7 3 jobs"));
+
+        assertThat(run("move", name, name + "-2").code()).isZero();
+
+        assertThat(node.queue(name + "-2", PayloadCodec.raw()).find(1).message().headers())
+                .isEmpty();
+    }
+
+    @Test
+    void theHeadersOfAMessageCanBeCopiedIntoASend() {
+        var options = new SendOptions(
+                null, Map.of(":priority", "5", ":name", "n", ":origin", "q 1 2 q", "h", "1"), null, null, null);
+
+        assertThat(options).isEqualTo(SendOptions.none().header("h", "1"));
+        assertThat(run("send", name, "a", "--header=:priority=5").err()).contains("reserved");
+    }
+
+    @Test
+    void anImportDoesNotPostponeADelayedMessage() throws IOException {
+        var message = new Message<>(1, new byte[] {'1'}, "application/json", Map.of(), Instant.EPOCH, null);
+        var export = new ByteArrayOutputStream();
+        // Both had ten hours to go when they were exported.
+        for (Duration fromNow : List.of(Duration.ofHours(1), Duration.ofHours(-1))) {
+            var status = new MessageStatus<>(
+                    message, MessageState.DELAYED, 0, null, Instant.now().plus(fromNow), null);
+            new MessageLines(export).write(new NodeDirectory.Stored(name, status, Duration.ofHours(10), null));
+        }
+
+        runWithStdin(export.toString(StandardCharsets.UTF_8).lines().toList(), "import");
+
+        assertThat(raw.find(1).until()).isBetween(Instant.now(), Instant.now().plus(Duration.ofHours(2)));
+        assertThat(raw.find(2).state()).isEqualTo(MessageState.READY);
+    }
+
+    @Test
+    void errorsDoNotPassControlCharactersToTheTerminal() {
+        String line = "{\"queue\":\"%s\",\"state\":\"ready\",\"id\":\"1\",\"payload\":1,\"key\":\"\\u001b[2J\\u202e\"}";
+
+        assertThat(runWithStdin(List.of(line.formatted(name)), "import").err())
+                .contains("line 1")
+                .doesNotContain("\u001b", "\u202e");
+        queue.send("a");
+        assertThat(run("cancel", name, "a\u202eb").err()).contains("a\\u202eb");
+    }
+
+    @Test
+    void deadLettersFitIntoATerminal() {
+        queue.send("x".repeat(500));
+        reject("cannot ship " + "this order ".repeat(30) + "\n\tat a.B.c(B.java:1)".repeat(20)
+                + "\nCaused by: refused");
+
+        assertThat(run("dead", name, "--json=false").lines())
+                .allSatisfy(line -> assertThat(line.length()).isLessThanOrEqualTo(160))
+                .last()
+                .asString()
+                .contains("cannot ship", "refused");
+    }
+
+    @Test
+    void peekShowsPrioritiesAndNamesAndListShowsWhatHoldsMessagesBack() {
+        queue.configure(settings -> settings.maxLeased(1));
+        queue.sendAll(List.of("a", "b"), payload -> SendOptions.none().group("g"));
+        var unused = queue.leaseAsync(WAIT).join();
+        queue.send("c", SendOptions.none().priority(7).name("offer"));
+
+        assertThat(run("peek", name, "--json=false").out()).contains("PRIORITY").containsPattern(" 7 +offer +c");
+        await().atMost(WAIT)
+                .untilAsserted(() -> assertThat(run("list", "--json=false").out())
+                        .containsPattern(name + " .* 1 blocked, held back by maxLeased=1"));
+    }
+}
