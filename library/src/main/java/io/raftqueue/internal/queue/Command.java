@@ -30,6 +30,7 @@ public sealed interface Command
                 DeliveryCommand,
                 MoveDeadLetters,
                 ShortenDelays,
+                ExtendExpiry,
                 SendingCommand {
     /** Returns the name of the target queue. */
     String queue();

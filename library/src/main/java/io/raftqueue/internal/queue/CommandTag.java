@@ -50,7 +50,9 @@ enum CommandTag {
     CONFIGURE_WITH_OPTIONS(33, 7, Command.Configure::readWithOptions),
     SET_LEASE(34, 7, DeliveryCommand.Extend::readExact),
     MOVE_DEAD_LETTERS(35, 7, MoveDeadLetters::read),
-    SHORTEN_DELAYS(36, 8, ShortenDelays::read);
+    SHORTEN_DELAYS(36, 8, ShortenDelays::read),
+    SETTLE_ANY_DELIVERY(37, 8, DeliveryCommand.SettleAnyDelivery::read),
+    EXTEND_EXPIRY(38, 8, ExtendExpiry::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -22,7 +22,8 @@ public sealed interface DeliveryCommand extends Command {
      * A command that settles deliveries. All of them are stale if their queue was deleted, even if it has been
      * recreated.
      */
-    sealed interface SettleCommand extends DeliveryCommand permits Ack, Nack, Extend, SendingCommand.AckAndSend {
+    sealed interface SettleCommand extends DeliveryCommand
+            permits Ack, Nack, Extend, SettleAnyDelivery, SendingCommand.AckAndSend {
         long queueUid();
 
         List<Delivery> deliveries();
@@ -345,6 +346,53 @@ public sealed interface DeliveryCommand extends Command {
         @Override
         public Result settle(QueueData queue, BatchContext batch) {
             return batch.deliveries.extend(queue, this);
+        }
+    }
+
+    /**
+     * Acknowledges messages or sets their leases as a standard SQS queue does: by any delivery since the last requeue in
+     * the queue, not only by the latest. A message in a group accepts only the latest, which keeps the group in order.
+     *
+     * @param leaseMillis when the leases end, as for an exact {@link Extend}; or {@link #ACK}
+     */
+    record SettleAnyDelivery(String queue, long queueUid, List<Delivery> deliveries, long leaseMillis)
+            implements SettleCommand {
+        public static final long ACK = -1;
+
+        public SettleAnyDelivery {
+            deliveries = checked(queue, deliveries);
+            if (leaseMillis < ACK || leaseMillis > Setting.LEASE.max()) {
+                throw new IllegalArgumentException("a lease from queue " + queue + " is set to at most "
+                        + Setting.LEASE.max() + " ms, not " + leaseMillis);
+            }
+        }
+
+        @Override
+        public CommandTag tag() {
+            return CommandTag.SETTLE_ANY_DELIVERY;
+        }
+
+        @Override
+        public boolean endsBatch() {
+            return leaseMillis == 0;
+        }
+
+        @Override
+        public void writeNumbers(LongConsumer out) {
+            writeDeliveries(queueUid, deliveries, out);
+            out.accept(leaseMillis + 1);
+        }
+
+        static Command read(String queue, WireReader in, Bodies bodies) {
+            return new SettleAnyDelivery(
+                    queue, CommandCodec.readUid(in), readDeliveries(in), in.getNumber("lease") - 1);
+        }
+
+        @Override
+        public Result settle(QueueData queue, BatchContext batch) {
+            return leaseMillis == ACK
+                    ? batch.deliveries.ackAny(queue, deliveries)
+                    : batch.deliveries.setLeaseByAny(queue, this);
         }
     }
 

@@ -311,16 +311,52 @@ final class DeliveryRules {
     }
 
     Result ack(QueueData queue, DeliveryCommand.Ack ack) {
-        return settle(ack.deliveries(), delivery -> {
-            TrackedMessage message = find(queue, delivery);
-            if (message != null) {
-                queue.counters.acked++;
-                queue.remove(message, true, runs);
-                return true;
+        return settle(ack.deliveries(), delivery -> ack(queue, delivery));
+    }
+
+    private boolean ack(QueueData queue, Delivery delivery) {
+        TrackedMessage message = find(queue, delivery);
+        if (message != null) {
+            queue.counters.acked++;
+            queue.remove(message, true, runs);
+            return true;
+        }
+        return queue.tracked.find(delivery.id()) == null && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
+    }
+
+    /** See {@link DeliveryCommand.SettleAnyDelivery}. */
+    Result ackAny(QueueData queue, List<Delivery> deliveries) {
+        return settle(deliveries, delivery -> {
+            TrackedMessage message = findByEndedDelivery(queue, delivery);
+            if (message == null) {
+                return ack(queue, delivery);
             }
-            return queue.tracked.find(delivery.id()) == null
-                    && queue.wasAckedBy(delivery.id(), delivery.entry(), rules);
+            queue.counters.acked++;
+            queue.remove(message, false, runs); // so the receipt of the latest delivery becomes stale
+            return true;
         });
+    }
+
+    /** An earlier delivery cannot change the lease of a named consumer, which is no SQS client and relies on it. */
+    Result setLeaseByAny(QueueData queue, DeliveryCommand.SettleAnyDelivery command) {
+        return settle(command.deliveries(), delivery -> {
+            TrackedMessage message = findByEndedDelivery(queue, delivery);
+            Delivery latest =
+                    message == null || message.consumer != null ? delivery : new Delivery(message.id, message.entry);
+            var extend =
+                    new DeliveryCommand.Extend(queue.name(), queue.uid(), List.of(latest), command.leaseMillis(), true);
+            return extend(queue, extend).stale().isEmpty();
+        });
+    }
+
+    /** Returns the message if {@link #find} does not, but a {@link DeliveryCommand.SettleAnyDelivery} accepts the delivery. */
+    private static @Nullable TrackedMessage findByEndedDelivery(QueueData queue, Delivery delivery) {
+        TrackedMessage message = queue.tracked.find(delivery.id());
+        if (message == null || message.group != 0 || delivery.entry() <= queue.lastRequeueEntry) {
+            return null;
+        }
+        boolean ended = delivery.entry() < message.entry || (delivery.entry() == message.entry && message.fenced);
+        return ended ? message : null;
     }
 
     /**
@@ -382,7 +418,7 @@ final class DeliveryRules {
         return delay - (delay / 4) * (mixed >>> 48) / (1 << 16);
     }
 
-    Result extend(QueueData queue, DeliveryCommand.Extend extend) {
+    Result.Settled extend(QueueData queue, DeliveryCommand.Extend extend) {
         long millis = extend.leaseMillis() < 0 ? queue.setting(Setting.LEASE) : extend.leaseMillis();
         return settle(extend.deliveries(), delivery -> {
             TrackedMessage message = find(queue, delivery);
@@ -428,6 +464,9 @@ final class DeliveryRules {
     }
 
     private void requeue(QueueData queue, TrackedMessage message) {
+        if (rules.recordsRequeues()) {
+            queue.lastRequeueEntry = index;
+        }
         message.deliveries = 0;
         queue.bodies.releaseError(message, runs);
         long defaultTtl = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
@@ -501,7 +540,7 @@ final class DeliveryRules {
         return deadLetters;
     }
 
-    private static Result settle(List<Delivery> deliveries, Predicate<Delivery> settleOne) {
+    private static Result.Settled settle(List<Delivery> deliveries, Predicate<Delivery> settleOne) {
         List<Integer> stale = new ArrayList<>();
         for (int i = 0; i < deliveries.size(); i++) {
             if (!settleOne.test(deliveries.get(i))) {

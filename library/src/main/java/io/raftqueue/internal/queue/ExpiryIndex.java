@@ -2,8 +2,11 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The expiry times of the messages in a range, according to the queue's TTL. Adjacent messages that expire at nearly
@@ -71,6 +74,38 @@ final class ExpiryIndex {
         } else {
             buckets.put(id, new ExpiryBucket(id + 1, expires, expires));
             nextDue = Math.min(nextDue, expires);
+        }
+    }
+
+    /**
+     * Changes the expiry times of the ids from {@code from} to below {@code to}.
+     *
+     * @param firstId the first id of the range, which is at most {@code from}
+     * @param change must keep the order of times; 0 means never
+     */
+    void change(long firstId, long from, long to, LongUnaryOperator change) {
+        splitAt(from, firstId);
+        splitAt(to, firstId);
+        for (long key : List.copyOf(buckets.headMap(to).keySet())) {
+            ExpiryBucket bucket = Objects.requireNonNull(buckets.get(key));
+            if (bucket.end > from) {
+                long last = change.applyAsLong(bucket.last);
+                if (last == 0) {
+                    buckets.remove(key);
+                } else {
+                    buckets.put(key, new ExpiryBucket(bucket.end, change.applyAsLong(bucket.first), last));
+                }
+            }
+        }
+        findNextDue();
+    }
+
+    private void splitAt(long id, long firstId) {
+        Map.Entry<Long, ExpiryBucket> lower = buckets.lowerEntry(id);
+        if (id > firstId && lower != null && lower.getValue().end > id) {
+            ExpiryBucket bucket = lower.getValue();
+            buckets.put(id, new ExpiryBucket(bucket.end, bucket.first, bucket.last));
+            bucket.end = id;
         }
     }
 

@@ -242,7 +242,7 @@ final class IdempotencyKeys {
         }
     }
 
-    /** Removes the keys of a deleted queue. */
+    /** Removes the keys of a queue. */
     void drop(QueueData queue) {
         QueueKeys keys = byQueue.remove(queue.uid());
         if (keys != null) {

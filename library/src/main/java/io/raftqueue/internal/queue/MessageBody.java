@@ -150,8 +150,9 @@ public final class MessageBody {
         long fingerprint = fingerprint(seed ^ 0xcbf29ce484222325L, bytes, offset, size);
         fingerprint = fingerprint(fingerprint, contentType.getBytes(StandardCharsets.UTF_8));
         for (Map.Entry<String, String> header : headers.entrySet()) {
-            if (includeTraceHeaders || !isTraceHeader(header.getKey())) {
-                fingerprint = fingerprint(fingerprint, header.getKey().getBytes(StandardCharsets.UTF_8));
+            String name = header.getKey();
+            if (includeTraceHeaders || !(isTraceHeader(name) || name.equals(ReservedHeaders.REQUEST_TRACE))) {
+                fingerprint = fingerprint(fingerprint, name.getBytes(StandardCharsets.UTF_8));
                 fingerprint = fingerprint(fingerprint, header.getValue().getBytes(StandardCharsets.UTF_8));
             }
         }

@@ -3,6 +3,7 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.packed.Image;
 import io.raftqueue.internal.wire.WireReader;
 import io.raftqueue.internal.wire.WireWriter;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The never-delivered messages of a queue, stored as a range of ids with totals in a {@link Backlog}, regardless of
@@ -150,6 +151,14 @@ final class MessageIdRange {
     /** Returns the message's expiry time, or 0 for never. */
     long expires(long id) {
         return expiries.expiresAt(id);
+    }
+
+    /** See {@link ExpiryIndex#change}. */
+    void changeExpiry(long fromId, long belowId, LongUnaryOperator change) {
+        long from = Math.max(fromId, firstId);
+        if (from < belowId) {
+            expiries.change(firstId, from, belowId, change);
+        }
     }
 
     /** Returns when the next message expires, or {@link Long#MAX_VALUE} for never. */

@@ -30,9 +30,18 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         }
     }
 
-    /** The dead letters that can be moved now, in id order. */
+    /**
+     * The dead letters that can be moved now, in id order.
+     *
+     * @param idSalt the queue's {@link QueueMetadata#ID_SALT}, if it has one
+     */
     public record Candidates(
-            String queue, long queueUid, String target, long readAtIndex, List<StoredMessage> messages) {
+            String queue,
+            long queueUid,
+            String target,
+            long readAtIndex,
+            List<StoredMessage> messages,
+            @Nullable String idSalt) {
         public MoveDeadLetters command(List<Rewritten> prepared) {
             return new MoveDeadLetters(queue, queueUid, target, readAtIndex, prepared);
         }
@@ -48,6 +57,9 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             headers.remove(ReservedHeaders.ERROR);
             if (error != null) {
                 headers.put(ReservedHeaders.ERROR, error);
+            }
+            if (Origin.of(headers) == null) {
+                headers.compute(ReservedHeaders.ID_SALT, (name, stale) -> idSalt);
             }
             headers.put(
                     ReservedHeaders.ORIGIN,
@@ -84,7 +96,13 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         }
         return messages.isEmpty()
                 ? null
-                : new Candidates(source.name(), source.uid(), target.name(), appliedIndex, messages);
+                : new Candidates(
+                        source.name(),
+                        source.uid(),
+                        target.name(),
+                        appliedIndex,
+                        messages,
+                        source.metadata().labels().get(QueueMetadata.ID_SALT));
     }
 
     /** Returns null if there is no dead-letter queue, or it was deleted or recreated as another kind. */

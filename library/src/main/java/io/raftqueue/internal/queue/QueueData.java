@@ -38,6 +38,9 @@ final class QueueData {
     /** The heap bytes of the labels, cached because they are read often. */
     private long labelBytes;
 
+    /** The log entry that last requeued a dead letter, or 0. Not recorded before level 8. */
+    long lastRequeueEntry;
+
     /** Null unless the queue has a rate limit. */
     private @Nullable TokenBucket rateLimit;
 
@@ -414,6 +417,9 @@ final class QueueData {
         counters.purged += count;
         returnable.onPurged(rules.purgesTakenMessages() ? range.firstId() : 0, tracked.deadIds());
         batch.queues.recentTakes.drop(uid);
+        if (rules.purgesFifoKeys() && settings.isFifo()) {
+            batch.sends.keys.drop(this);
+        }
         return count;
     }
 
@@ -611,6 +617,7 @@ final class QueueData {
             settings.writeNumbered(out);
             out.putVarint(purges.size());
             purges.forEach(purge -> purge.write(image, uid, level));
+            image.out().putVarint(lastRequeueEntry);
         }
     }
 
@@ -662,6 +669,7 @@ final class QueueData {
         for (int i = 0; i < purges; i++) {
             queue.purges.add(PurgedMessages.read(in, uid, firstId, queue.bodies, level));
         }
+        queue.lastRequeueEntry = level < CommandCodec.LEVEL_8 ? 0 : in.getNumber("entry of the last requeue");
         queue.settings = settings;
         if (queue.sent() < 0 || queue.sent() > queue.nextId() - 1) {
             throw in.malformed("more messages were removed from queue " + name + " than were sent");

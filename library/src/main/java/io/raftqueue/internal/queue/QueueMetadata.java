@@ -19,8 +19,15 @@ public record QueueMetadata(SortedMap<String, String> labels, long createdAtMill
     public static final QueueMetadata NONE = new QueueMetadata(new TreeMap<>(), 0, 0);
 
     public static final int MAX_LABELS = 64;
+
+    /**
+     * The label with a random text from which, with its name, a queue's SQS message IDs are derived. It belongs to this
+     * one queue, so it is no part of a definition that could be copied to another.
+     */
+    public static final String ID_SALT = "sqs:IdSalt";
+
     private static final int MAX_NAME_LENGTH = 160;
-    private static final int MAX_VALUE_LENGTH = 512;
+    public static final int MAX_VALUE_LENGTH = 512;
 
     /** The heap bytes of a label apart from its characters. */
     private static final int LABEL_OVERHEAD_BYTES = 128;

@@ -146,6 +146,9 @@ public sealed interface Result {
     /** The number of dead letters requeued. */
     record Requeued(int count) implements Result {}
 
+    /** How far a command came that works in steps: it has covered the messages below {@code nextId}. */
+    record Progress(long nextId, boolean finished) implements Result {}
+
     /** The individual ids of messages sent together. A duplicate has the id of its original send. */
     record SentEach(List<Long> ids) implements Result {
         public SentEach {

@@ -87,7 +87,11 @@ public final class ResultCodec {
             .add(
                     Result.Cancelled.class,
                     (cancelled, out) -> out.putVarint(cancelled.id()).putVarint(cancelled.leasedId()),
-                    in -> new Result.Cancelled(in.getNumber("id"), in.getNumber("id of a leased message")));
+                    in -> new Result.Cancelled(in.getNumber("id"), in.getNumber("id of a leased message")))
+            .add(
+                    Result.Progress.class,
+                    (progress, out) -> out.putVarint(progress.nextId()).putFlag(progress.finished()),
+                    in -> new Result.Progress(in.getNumber("id"), in.getFlag()));
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;

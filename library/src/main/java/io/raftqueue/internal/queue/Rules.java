@@ -29,6 +29,8 @@ package io.raftqueue.internal.queue;
  * @param allowsMoreQueues whether the default limit on queues is {@link QueueState#MAX_QUEUES}
  * @param keepsOnlyDeliverable whether a named send keeps a waiting message only if it is certain to be delivered again
  * @param carriesRateCredit whether a change of the rate limit keeps the part of a token that has accrued
+ * @param recordsRequeues whether a queue records the entry of its last requeue
+ * @param purgesFifoKeys whether the purge of an SQS FIFO queue removes its idempotency keys
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -50,6 +52,8 @@ record Rules(
         boolean allowsMoreQueues,
         boolean keepsOnlyDeliverable,
         boolean carriesRateCredit,
+        boolean recordsRequeues,
+        boolean purgesFifoKeys,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -95,6 +99,8 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -41,8 +41,15 @@ public final class ReservedHeaders {
     /** The SQS {@code AWSTraceHeader}. */
     public static final String TRACE = ":trace";
 
+    /** The {@code X-Amzn-Trace-Id} of the request that sent the message. Unlike {@link #TRACE}, it may differ in a retry. */
+    public static final String REQUEST_TRACE = ":requestTrace";
+
+    /** What the SQS {@code MessageId} in the queue of {@link #ORIGIN} was derived from, besides name and id. */
+    public static final String ID_SALT = ":idSalt";
+
     /** These only describe a message, so a copy keeps them. */
-    private static final Set<String> DESCRIPTIVE = Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE);
+    private static final Set<String> DESCRIPTIVE =
+            Set.of(ORIGIN, ERROR, TYPES, TENANT, DEDUPLICATION_ID, TRACE, REQUEST_TRACE, ID_SALT);
 
     private ReservedHeaders() {}
 

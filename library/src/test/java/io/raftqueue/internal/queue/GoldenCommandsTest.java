@@ -175,9 +175,13 @@ class GoldenCommandsTest {
 
     @Test
     void level8CommandsKeepTheirBytes() {
-        assertPinned(
-                "/golden/commands-v8.txt",
-                Map.of("shorten-delays", batch(8, new ShortenDelays("orders", 60_000, 5, 300, 77))));
+        Map<String, CommandBatch> batches = new TreeMap<>();
+        batches.put("shorten-delays", batch(8, new ShortenDelays("orders", 60_000, 5, 300, 77)));
+        batches.put(
+                "settle-any-delivery",
+                batch(8, new DeliveryCommand.SettleAnyDelivery("orders", 5, List.of(new Delivery(300, 77)), -1)));
+        batches.put("extend-expiry", batch(8, new ExtendExpiry("orders", 60_000, 120_000, 5)));
+        assertPinned("/golden/commands-v8.txt", batches);
     }
 
     private static Map<String, Command> level7Sends() {
@@ -322,6 +326,7 @@ class GoldenCommandsTest {
                         new Result.Leased(5, 300, 1, 5, 300, 2, 77, 30_000),
                         new Result.Leased(5, 301, 1, 5, 301, 2, 77, 30_000)));
         lists.put("settled", List.of(new Result.Settled(List.of()), new Result.Settled(List.of(0, 7))));
+        lists.put("progress", List.of(new Result.Progress(300, true)));
         lists.put("requeued", List.of(new Result.Requeued(300), new Result.Done()));
         lists.put("sent-each", List.of(new Result.SentEach(List.of(300L, 301L, 7L))));
         lists.put("purged", List.of(new Result.Purged(1L << 35)));

@@ -137,6 +137,7 @@ final class ReferenceModel {
         long deadLettered;
         long expired;
         long failed;
+        long lastRequeueEntry;
         long secondaryUid;
         long secondaryBodies;
         String deadLetterQueue;
@@ -646,6 +647,10 @@ final class ReferenceModel {
             return lease(queue, lease);
         } else if (command instanceof DeliveryCommand.Ack ack) {
             return settle(queue, ack.queueUid(), ack.deliveries(), delivery -> ack(queue, delivery));
+        } else if (command instanceof DeliveryCommand.SettleAnyDelivery any) {
+            return settle(queue, any.queueUid(), any.deliveries(), delivery -> settleAny(queue, any, delivery));
+        } else if (command instanceof ExtendExpiry extension) {
+            return extendExpiry(queue, extension);
         } else if (command instanceof DeliveryCommand.Nack nack) {
             return settle(queue, nack.queueUid(), nack.deliveries(), delivery -> nack(queue, nack, delivery));
         } else if (command instanceof DeliveryCommand.Extend extend) {
@@ -706,7 +711,37 @@ final class ReferenceModel {
         throw new IllegalArgumentException("the model has no rule for " + command);
     }
 
+    private boolean settleAny(ModelQueue queue, DeliveryCommand.SettleAnyDelivery any, Delivery delivery) {
+        Message message = queue.messages.get(delivery.id());
+        boolean ended = message != null
+                && held(queue, delivery) == null
+                && message.content.group() == null
+                && delivery.entry() <= message.entry
+                && delivery.entry() > queue.lastRequeueEntry;
+        if (any.leaseMillis() >= 0) {
+            var extend = new DeliveryCommand.Extend(any.queue(), queue.uid, any.deliveries(), any.leaseMillis(), true);
+            boolean byLatest = ended && message.consumer == null;
+            return extend(queue, extend, held(queue, byLatest ? new Delivery(message.id, message.entry) : delivery));
+        } else if (ended) {
+            queue.messages.remove(message.id);
+            queue.acked.put(message.id, 0L); // by no delivery that can be repeated
+            return true;
+        }
+        return ack(queue, delivery);
+    }
+
+    private Result extendExpiry(ModelQueue queue, ExtendExpiry extension) {
+        for (Message message : queue.in(state -> !state.isDead())) {
+            if (message.id >= extension.fromId() && message.timeToLive < 0 && message.expires > 0) {
+                long extended = Math.min(message.expires + extension.millis(), time + extension.timeToLive());
+                message.expires = extension.timeToLive() == 0 ? 0 : Math.max(message.expires, extended);
+            }
+        }
+        return new Result.Progress(queue.nextId, true);
+    }
+
     private void requeue(ModelQueue queue, Message message) {
+        queue.lastRequeueEntry = index;
         comeBack(queue, message);
         message.deliveries = 0;
         message.error = null;
@@ -1093,7 +1128,10 @@ final class ReferenceModel {
         return new Result.PutBack(count);
     }
 
-    private static Result purge(ModelQueue queue) {
+    private Result purge(ModelQueue queue) {
+        if (queue.setting(Setting.FIFO) == 1) {
+            keys.values().removeIf(key -> key.queue() == queue);
+        }
         List<Message> gone = queue.in(state -> state == StoredState.READY || state == StoredState.DELAYED);
         gone.forEach(message -> queue.messages.remove(message.id));
         queue.in(state -> state == StoredState.LEASED).forEach(message -> message.purged = true);

@@ -603,13 +603,22 @@ class StateModelTest {
                             null,
                             true,
                             random.nextInt(2) * time());
-                case 15 ->
-                    new DeliveryCommand.Extend(queue, uid(queue), deliveries(queue), random.nextInt(3) * 100L, true);
+                case 15 -> setLease(queue, deliveries(queue), random.nextInt(3) * 100L);
                 case 16, 17 -> nack(queue);
-                case 18 -> new DeliveryCommand.Requeue(queue, 0, 1);
+                case 18 ->
+                    index % 2 == 0
+                            ? new DeliveryCommand.Requeue(queue, 0, 1)
+                            : new ExtendExpiry(queue, index % 5 * 100, index % 7 * 100, index % 3 * 4);
                 case 19, 20 -> move(queue);
                 default -> configureJobs(queue);
             };
+        }
+
+        private Command setLease(String queue, List<DeliveryCommand.Delivery> deliveries, long millis) {
+            return index % 3 == 0
+                    ? new DeliveryCommand.Extend(queue, uid(queue), deliveries, millis, true)
+                    : new DeliveryCommand.SettleAnyDelivery(
+                            queue, uid(queue), deliveries, index % 3 == 1 ? millis : -1);
         }
 
         private List<SendingCommand.TargetedSend> targetedJobs(String first) {

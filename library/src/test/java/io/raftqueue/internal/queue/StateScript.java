@@ -222,6 +222,18 @@ final class StateScript implements Changes {
             case "shorten" ->
                 new ShortenDelays(
                         queue, 1_000 * Long.parseLong(words[2]), 0, Long.parseLong(words[3]), Long.parseLong(words[4]));
+            case "settleany" ->
+                new DeliveryCommand.SettleAnyDelivery(
+                        queue,
+                        uid(queue),
+                        deliveries(words[2]),
+                        words.length > 3 ? 1_000 * Long.parseLong(words[3]) : -1);
+            case "prolong" ->
+                new ExtendExpiry(
+                        queue,
+                        1_000 * Long.parseLong(words[2]),
+                        1_000 * Long.parseLong(words[3]),
+                        Long.parseLong(words[4]));
             case "pass" -> new DeliveryCommand.PassTime(queue);
             case "client" ->
                 new ClientCommand(
@@ -392,6 +404,8 @@ final class StateScript implements Changes {
             return leased.count() == 0 ? "nothing ready" : leased(leased);
         } else if (result instanceof Result.Settled settled) {
             return settled.stale().isEmpty() ? "settled" : "stale " + settled.stale();
+        } else if (result instanceof Result.Progress progress) {
+            return (progress.finished() ? "finished" : "paused") + " before " + progress.nextId();
         } else if (result instanceof Result.Requeued requeued) {
             return "requeued " + requeued.count();
         } else if (result instanceof Result.SentEach sent) {

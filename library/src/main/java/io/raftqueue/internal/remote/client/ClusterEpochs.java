@@ -62,6 +62,9 @@ final class ClusterEpochs {
                     extend.deliveries(),
                     extend.leaseMillis(),
                     extend.exact());
+        } else if (command instanceof DeliveryCommand.SettleAnyDelivery any) {
+            return new DeliveryCommand.SettleAnyDelivery(
+                    any.queue(), untag(any.queueUid(), epoch), any.deliveries(), any.leaseMillis());
         } else if (command instanceof SendingCommand.AckAndSend ack) {
             return new SendingCommand.AckAndSend(
                     ack.queue(), untag(ack.queueUid(), epoch), ack.delivery(), ack.sends());
