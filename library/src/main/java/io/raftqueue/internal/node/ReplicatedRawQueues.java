@@ -10,11 +10,13 @@ import io.raftqueue.internal.queue.ConfigureOptions;
 import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
+import io.raftqueue.internal.queue.DeliveryCommand.SettleAnyDelivery;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
+import io.raftqueue.internal.queue.Setting;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.spi.RefusedRequest;
 import java.time.Duration;
@@ -58,6 +60,11 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     @Override
+    public int formatLevel() {
+        return node.backend.formatLevel();
+    }
+
+    @Override
     public int maxMessageBytes() {
         return node.options.maxMessageBytes();
     }
@@ -90,9 +97,23 @@ final class ReplicatedRawQueues implements RawQueues {
 
     @Override
     public CompletableFuture<Void> update(String queue, Change change) {
-        return configure(queue, change, Precondition.EXISTS)
-                .thenAccept(
-                        result -> SettingsChange.check(node, queue, change.deadLetterQueue(), existing(queue, result)));
+        return checked(queue, change, configure(queue, change, Precondition.EXISTS));
+    }
+
+    @Override
+    public CompletableFuture<Void> updateAndExtend(String queue, Change change) {
+        ReplicatedQueueStats stats = stats(queue);
+        long before = stats == null ? 0 : stats.settings().get(Setting.TIME_TO_LIVE);
+        var ttl =
+                new TimeToLiveChange(node, queue, before, change.settings().getOrDefault(Setting.TIME_TO_LIVE, before));
+        return ttl.canExtend()
+                ? checked(queue, change, ttl.extendAround(() -> configure(queue, change, Precondition.EXISTS)))
+                : update(queue, change);
+    }
+
+    private CompletableFuture<Void> checked(String queue, Change change, CompletableFuture<Result> update) {
+        return update.thenAccept(
+                result -> SettingsChange.check(node, queue, change.deadLetterQueue(), existing(queue, result)));
     }
 
     private CompletableFuture<Result> configure(String queue, Change change, Precondition precondition) {
@@ -175,8 +196,16 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     @Override
-    public CompletableFuture<List<Settled>> ack(String queue, List<String> receipts) {
-        return settle(receipts, (uid, deliveries) -> new DeliveryCommand.Ack(queue, uid, deliveries));
+    public CompletableFuture<List<Settled>> ack(String queue, List<String> receipts, Accept accept) {
+        return settle(
+                receipts,
+                (uid, deliveries) -> acceptsAny(accept)
+                        ? new SettleAnyDelivery(queue, uid, deliveries, SettleAnyDelivery.ACK)
+                        : new DeliveryCommand.Ack(queue, uid, deliveries));
+    }
+
+    private boolean acceptsAny(Accept accept) {
+        return accept == Accept.ANY && formatLevel() >= CommandCodec.LEVEL_8;
     }
 
     @Override
@@ -188,10 +217,13 @@ final class ReplicatedRawQueues implements RawQueues {
     }
 
     @Override
-    public CompletableFuture<List<Settled>> setLease(String queue, List<String> receipts, Duration fromNow) {
+    public CompletableFuture<List<Settled>> setLease(
+            String queue, List<String> receipts, Duration fromNow, Accept accept) {
         return settle(
                 receipts,
-                (uid, deliveries) -> new DeliveryCommand.Extend(queue, uid, deliveries, fromNow.toMillis(), true));
+                (uid, deliveries) -> acceptsAny(accept)
+                        ? new SettleAnyDelivery(queue, uid, deliveries, fromNow.toMillis())
+                        : new DeliveryCommand.Extend(queue, uid, deliveries, fromNow.toMillis(), true));
     }
 
     /** A member that has just started may not know the receipt secret yet, so it catches up first. */

@@ -22,6 +22,9 @@ public interface RawQueues {
     /** Whether all members support the commands behind these methods. */
     boolean isSupported();
 
+    /** Returns the format level that all members support. */
+    int formatLevel();
+
     /** Returns this node's limit on a payload, which applies in addition to that of a queue. */
     int maxMessageBytes();
 
@@ -50,6 +53,9 @@ public interface RawQueues {
     CompletableFuture<Boolean> create(String queue, Change change);
 
     CompletableFuture<Void> update(String queue, Change change);
+
+    /** Like {@link #update}, but a longer TTL also applies to the stored messages, from level 8 on. */
+    CompletableFuture<Void> updateAndExtend(String queue, Change change);
 
     CompletableFuture<Void> purge(String queue);
 
@@ -88,11 +94,18 @@ public interface RawQueues {
         INVALID
     }
 
-    CompletableFuture<List<Settled>> ack(String queue, List<String> receipts);
+    /** Which receipts of a message are accepted. */
+    enum Accept {
+        LATEST,
+        /** See {@link io.raftqueue.internal.queue.DeliveryCommand.SettleAnyDelivery}. Before level 8, only the latest. */
+        ANY
+    }
+
+    CompletableFuture<List<Settled>> ack(String queue, List<String> receipts, Accept accept);
 
     /** Returns messages that reached no consumer. Their deliveries do not count. */
     CompletableFuture<List<Settled>> release(String queue, List<String> receipts);
 
     /** Makes leases end after this time, 0 to 12 h, even if that is earlier than before. The receipts stay valid. */
-    CompletableFuture<List<Settled>> setLease(String queue, List<String> receipts, Duration fromNow);
+    CompletableFuture<List<Settled>> setLease(String queue, List<String> receipts, Duration fromNow, Accept accept);
 }

@@ -42,7 +42,7 @@ public final class CsrfFilter {
     /**
      * Rejects the request with 403 if another site may have caused it.
      *
-     * @param unsafeGet whether the request is a GET that removes a message
+     * @param unsafeGet whether the request is a GET that can change a queue
      * @param hostTrusted whether DNS rebinding is ruled out, by a certificate or because a browser sends its token only
      *     to this host
      */
@@ -73,7 +73,7 @@ public final class CsrfFilter {
         if (site == null && unsafeGet) {
             // Browsers send Sec-Fetch-Site only to HTTPS and loopback addresses.
             throw Problem.CROSS_SITE_REQUEST.reject(
-                    "this request removes a message, and the browser does not say which site" + " sent it: use curl");
+                    "this request can change a queue, and the browser does not say which site sent it: use curl");
         }
     }
 

@@ -93,7 +93,12 @@ record Router(
     private @Nullable Route find(HttpServerExchange exchange, List<String> path) {
         String method = exchange.getRequestMethod().toString();
         Route route = routes.find(method, path);
-        return route != null ? route : routes.match(method, path, exchange.getRequestHeaders()::getFirst);
+        String query = exchange.getQueryString();
+        if (route != null && (!path.isEmpty() || query.isEmpty())) {
+            return route;
+        }
+        Route matched = routes.match(method, path, query, exchange.getRequestHeaders()::getFirst);
+        return matched != null ? matched : route;
     }
 
     /**

@@ -65,16 +65,19 @@ public final class Routes {
         }
     }
 
-    /** Adds a matcher. It sees only requests that have no route in the table, so it cannot slow those that do. */
+    /**
+     * Adds a matcher. It sees only requests that have no route in the table, so it cannot slow those that do, and those
+     * for {@code /} that have a query.
+     */
     public void add(RouteMatcher matcher) {
         matchers.add(matcher);
     }
 
     /** Returns the route that a matcher makes for a request, or null if none does. */
     @Nullable
-    Route match(String method, List<String> path, Function<String, @Nullable String> header) {
+    Route match(String method, List<String> path, String rawQuery, Function<String, @Nullable String> header) {
         for (RouteMatcher matcher : matchers) {
-            Route route = matcher.match(method, path, header);
+            Route route = matcher.match(method, path, rawQuery, header);
             if (route != null) {
                 return route;
             }

@@ -1,7 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.access.ClientRole;
-import io.raftqueue.internal.http.Uri;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -32,7 +31,10 @@ enum Action {
     REMOVE_PERMISSION("RemovePermission", null),
     START_MESSAGE_MOVE_TASK("StartMessageMoveTask", null),
     CANCEL_MESSAGE_MOVE_TASK("CancelMessageMoveTask", null),
-    LIST_MESSAGE_MOVE_TASKS("ListMessageMoveTasks", null);
+    LIST_MESSAGE_MOVE_TASKS("ListMessageMoveTasks", null),
+
+    /** An action of STS. */
+    GET_CALLER_IDENTITY("GetCallerIdentity", null);
 
     private static final Map<String, Action> BY_NAME =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(action -> action.wireName, Function.identity()));
@@ -50,9 +52,19 @@ enum Action {
     static Action named(String name) {
         Action action = BY_NAME.get(name);
         if (action == null) {
-            throw SqsError.INVALID_ACTION.exception("SQS has no action " + Uri.abbreviate(name));
+            throw invalid(name);
         }
         return action;
+    }
+
+    static SqsException invalid(String name) {
+        return SqsError.INVALID_ACTION.exception(
+                "The action " + Text.excerpt(name) + " is not valid for this endpoint.");
+    }
+
+    /** Whether the action cannot be appended to a queue URL. */
+    boolean isForEndpointOnly() {
+        return this == CREATE_QUEUE || this == LIST_QUEUES;
     }
 
     /** Whether the XML response has a result element. */

@@ -74,8 +74,8 @@ final class AttributeChange {
             case CONTENT_BASED_DEDUPLICATION -> fifoLabel(attribute, value.toLowerCase(Locale.ROOT), "true", "false");
             case DEDUPLICATION_SCOPE -> fifoLabel(attribute, value, "queue", "messageGroup");
             case FIFO_THROUGHPUT_LIMIT -> fifoLabel(attribute, value, "perQueue", "perMessageGroupId");
-            case POLICY, REDRIVE_ALLOW_POLICY ->
-                refuseIf(!value.isEmpty(), attribute, "permissions are granted in the access file");
+            case REDRIVE_ALLOW_POLICY -> redriveAllow(value);
+            case POLICY -> refuseIf(!value.isEmpty(), attribute, "permissions are granted in the access file");
             case KMS_MASTER_KEY_ID -> refuseIf(!value.isEmpty(), attribute, "messages are not encrypted at rest");
             case MANAGED_SSE_ENABLED ->
                 refuseIf(flag(attribute, value), attribute, "messages are not encrypted at rest");
@@ -107,7 +107,8 @@ final class AttributeChange {
 
     private void fifoLabel(QueueAttribute attribute, String value, String... allowed) {
         if (!fifo) {
-            throw SqsError.INVALID_ATTRIBUTE_NAME.exception(attribute.wireName + " is for FIFO queues only");
+            throw SqsError.INVALID_ATTRIBUTE_NAME.exception(
+                    "You can specify the " + attribute.wireName + " only when FifoQueue is set to true.");
         }
         label(attribute, oneOf(attribute, value, List.of(allowed)));
         expected.put(attribute, value);
@@ -124,8 +125,10 @@ final class AttributeChange {
 
     private void kind(boolean wantsFifo) {
         if (wantsFifo != fifo) {
-            throw (fifo ? SqsError.INVALID_ATTRIBUTE_VALUE : SqsError.INVALID_ATTRIBUTE_NAME)
-                    .exception("FifoQueue cannot be changed after the queue is created");
+            throw fifo
+                    ? SqsError.INVALID_ATTRIBUTE_VALUE.exception(
+                            "Invalid value for the parameter FifoQueue. Reason: Modifying queue type is not supported.")
+                    : QueueAttribute.unknown(QueueAttribute.FIFO_QUEUE.wireName);
         } else if (!fifo) {
             label(QueueAttribute.FIFO_QUEUE, false); // only so that it reads back
         }
@@ -141,6 +144,15 @@ final class AttributeChange {
             deadLetterQueue = policy.target();
             settings.put(Setting.MAX_DELIVERIES, policy.maxReceiveCount());
             label(QueueAttribute.REDRIVE_POLICY, policy.targetArn());
+        }
+    }
+
+    private void redriveAllow(String value) {
+        removeLabels.addAll(RedriveAllowPolicy.LABELS); // they are removed first
+        if (!value.isEmpty()) {
+            RedriveAllowPolicy policy = RedriveAllowPolicy.parse(value);
+            putLabels.putAll(policy.toLabels());
+            expected.put(QueueAttribute.REDRIVE_ALLOW_POLICY, policy.toJson());
         }
     }
 
@@ -161,12 +173,12 @@ final class AttributeChange {
         return new Change(settings, deadLetterQueue, putLabels, removeLabels);
     }
 
-    Change toCreation(Map<String, String> tagLabels) {
+    Change toCreation(Map<String, String> otherLabels) {
         var all = new EnumMap<>(DEFAULTS);
         all.putAll(fifo ? FIFO_DEFAULTS : Map.of());
         all.putAll(settings);
         var labels = new HashMap<>(putLabels);
-        labels.putAll(tagLabels);
+        labels.putAll(otherLabels);
         return new Change(all, redriveTarget(), labels, Set.of());
     }
 

@@ -8,7 +8,7 @@ import java.util.function.Function;
 
 /** The entries of a batch request and their results. An invalid entry fails alone; invalid ids fail the request. */
 final class Batch {
-    static final int MAX_ENTRIES = 10;
+    private static final int MAX_ENTRIES = 10;
     private static final int MAX_ID_LENGTH = 80;
 
     /** A valid entry. */
@@ -22,17 +22,25 @@ final class Batch {
         entries = parameters.structs(Field.ENTRIES);
         if (entries.isEmpty()) {
             throw SqsError.EMPTY_BATCH.exception("a batch needs at least one entry");
+        } else if (entries.size() > MAX_ENTRIES) {
+            throw tooManyEntries(Integer.toString(entries.size()));
         }
         var ids = new HashSet<String>();
         for (Struct entry : entries) {
             String id = entry.text(Field.ID);
             if (id == null || !Text.isName(id, MAX_ID_LENGTH, "-_")) {
                 throw SqsError.INVALID_ENTRY_ID.exception(
-                        "the Id of an entry must be 1 to " + MAX_ID_LENGTH + " of the characters A-Z a-z 0-9 _ -");
+                        "A batch entry id can only contain alphanumeric characters, hyphens and underscores. "
+                                + "It can be at most " + MAX_ID_LENGTH + " letters long.");
             } else if (!ids.add(id)) {
                 throw SqsError.ENTRY_IDS_NOT_DISTINCT.exception("several entries have the Id " + Uri.abbreviate(id));
             }
         }
+    }
+
+    static SqsException tooManyEntries(String count) {
+        return SqsError.TOO_MANY_ENTRIES.exception(
+                "Maximum number of entries per request are " + MAX_ENTRIES + ". You have sent " + count + ".");
     }
 
     List<Struct> entries() {

@@ -33,6 +33,9 @@ enum Field {
     SENDER_FAULT("SenderFault"),
     CODE("Code"),
     MESSAGE("Message"),
+    ACCOUNT("Account"),
+    ARN("Arn"),
+    USER_ID("UserId"),
     ATTRIBUTE_NAMES("AttributeNames", Shape.TEXT_LIST, "AttributeName"),
     MESSAGE_ATTRIBUTE_NAMES("MessageAttributeNames", Shape.TEXT_LIST, "MessageAttributeName"),
     MESSAGE_SYSTEM_ATTRIBUTE_NAMES("MessageSystemAttributeNames", Shape.TEXT_LIST, "MessageSystemAttributeName"),
@@ -135,8 +138,8 @@ enum Field {
 
     /** Rejects the request if this list or map has too many elements. */
     void checkSize(int size) {
-        if (this == ENTRIES && size > Batch.MAX_ENTRIES) {
-            throw SqsError.TOO_MANY_ENTRIES.exception("a batch has at most " + Batch.MAX_ENTRIES + " entries");
+        if (this == ENTRIES && size > MAX_ELEMENTS) {
+            throw Batch.tooManyEntries("more than " + MAX_ELEMENTS);
         } else if (size > MAX_ELEMENTS) {
             throw SqsError.INVALID_PARAMETER_VALUE.exception(jsonName + " has too many elements");
         }

@@ -15,6 +15,11 @@ enum JsonWriter implements WireFormat {
     }
 
     @Override
+    public String noSuchQueue() {
+        return "The specified queue does not exist.";
+    }
+
+    @Override
     public void writeResult(Action action, Struct result, String requestId, ResponseBuffer out) {
         write(result, out);
     }

@@ -49,7 +49,8 @@ record MessageAttribute(String type, String value) {
         if (!known || type.length() > MAX_LENGTH || !Text.isXml(type)) {
             throw invalid(name, "its DataType must be String, Number or Binary, optionally with a dot and a label");
         } else if (value == null || value.isEmpty()) {
-            throw invalid(name, "its value is empty");
+            throw SqsError.INVALID_PARAMETER_VALUE.exception("Message (user) attribute '" + Text.excerpt(name)
+                    + "' must contain a non-empty value of type '" + type + "'.");
         } else if (!Text.isXml(value)) {
             throw invalid(name, "its value has a character that XML 1.0 does not allow");
         } else if (hasBase(type, NUMBER) && !isNumber(value)) {
@@ -66,7 +67,9 @@ record MessageAttribute(String type, String value) {
     }
 
     static boolean isValidName(String name) {
-        return Text.isName(name, MAX_LENGTH, "._-")
+        return !name.isEmpty()
+                && name.length() <= MAX_LENGTH
+                && name.codePoints().allMatch(c -> Character.isLetterOrDigit(c) || "._-".indexOf(c) >= 0)
                 && !name.startsWith(".")
                 && !name.endsWith(".")
                 && !name.contains("..")

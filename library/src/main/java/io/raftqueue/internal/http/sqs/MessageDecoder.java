@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.http.json.Json;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.Origin;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues.Received;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.util.Base64;
@@ -25,15 +26,15 @@ final class MessageDecoder {
     private static final MessageAttribute BASE64 = new MessageAttribute(MessageAttribute.STRING, "base64");
     private static final byte[] EMPTY_PAYLOAD = {'-'};
 
-    private final String queue;
+    private final ReplicatedQueueStats queue;
     private final boolean fifo;
     private final Supplier<String> region;
     private final List<String> systemNames;
     private final List<String> attributePatterns;
 
-    MessageDecoder(String queue, boolean fifo, Supplier<String> region, Struct parameters) {
+    MessageDecoder(ReplicatedQueueStats queue, Supplier<String> region, Struct parameters) {
         this.queue = queue;
-        this.fifo = fifo;
+        this.fifo = QueueAttribute.isFifo(queue);
         this.region = region;
         this.systemNames = Stream.concat(
                         parameters.texts(Field.ATTRIBUTE_NAMES).stream(),
@@ -54,15 +55,14 @@ final class MessageDecoder {
             addAttributes(headers, attributes);
         }
         Origin origin = Origin.of(headers);
-        Map<String, String> system = systemNames.isEmpty() ? Map.of() : systemAttributes(message, origin);
+        String id = origin == null
+                ? Identifiers.messageId(queue, message.id())
+                : Identifiers.messageId(origin.queue(), headers.get(ReservedHeaders.ID_SALT), origin.id());
+        Map<String, String> system = systemNames.isEmpty() ? Map.of() : systemAttributes(message, id, origin);
         var structs = new LinkedHashMap<String, Struct>();
         attributes.forEach((name, attribute) -> structs.put(name, attribute.toStruct()));
         return new Struct()
-                .with(
-                        Field.MESSAGE_ID,
-                        origin == null
-                                ? Identifiers.messageId(queue, message.id())
-                                : Identifiers.messageId(origin.queue(), origin.id()))
+                .with(Field.MESSAGE_ID, id)
                 .with(Field.RECEIPT_HANDLE, message.receipt())
                 .with(Field.MD5_OF_BODY, Digests.md5Hex(body))
                 .with(Field.BODY, body)
@@ -105,7 +105,7 @@ final class MessageDecoder {
         return false;
     }
 
-    private Map<String, String> systemAttributes(Received message, @Nullable Origin origin) {
+    private Map<String, String> systemAttributes(Received message, String id, @Nullable Origin origin) {
         MessageBody body = message.body();
         Map<String, String> headers = body.headers();
         var system = new LinkedHashMap<String, String>();
@@ -117,10 +117,17 @@ final class MessageDecoder {
                 "ApproximateFirstReceiveTimestamp",
                 Math.max(message.firstDeliveredAtMillis(), body.sentAtMillis()));
         add(system, "MessageGroupId", headers.getOrDefault(ReservedHeaders.TENANT, body.group()));
-        add(system, MessageEncoder.TRACE_HEADER, headers.get(ReservedHeaders.TRACE));
+        add(
+                system,
+                MessageEncoder.TRACE_HEADER,
+                headers.getOrDefault(ReservedHeaders.TRACE, headers.get(ReservedHeaders.REQUEST_TRACE)));
         if (fifo) {
             add(system, "SequenceNumber", Identifiers.sequenceNumber(message.id()));
-            add(system, "MessageDeduplicationId", headers.getOrDefault(ReservedHeaders.DEDUPLICATION_ID, body.key()));
+            // With its first ID, a dead letter that is sent back to its source would be dropped as a duplicate.
+            add(
+                    system,
+                    "MessageDeduplicationId",
+                    origin != null ? id : headers.getOrDefault(ReservedHeaders.DEDUPLICATION_ID, body.key()));
         }
         if (origin != null) {
             add(system, "DeadLetterQueueSourceArn", Identifiers.queueArn(region.get(), origin.source()));

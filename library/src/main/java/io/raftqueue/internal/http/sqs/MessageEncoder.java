@@ -8,6 +8,7 @@ import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,9 +34,14 @@ final class MessageEncoder {
     private final ReplicatedQueueStats queue;
     private final boolean fifo;
     private final int maxPayloadBytes;
+    private final @Nullable String requestTrace;
 
-    /** @param maxPayloadBytes the node's limit, which may be below the queue's */
-    MessageEncoder(ReplicatedQueueStats queue, int maxPayloadBytes) {
+    /**
+     * @param maxPayloadBytes the node's limit, which may be below the queue's
+     * @param requestTrace the trace header for messages that have none of their own, or null
+     */
+    MessageEncoder(ReplicatedQueueStats queue, int maxPayloadBytes, @Nullable String requestTrace) {
+        this.requestTrace = requestTrace;
         this.maxPayloadBytes = maxPayloadBytes;
         this.queue = queue;
         this.fifo = QueueAttribute.isFifo(queue);
@@ -50,6 +56,27 @@ final class MessageEncoder {
             size += MessageAttribute.size(attribute.getKey(), attribute.getValue());
         }
         return size;
+    }
+
+    /**
+     * Rejects a whole batch for a FIFO queue if an entry lacks its group or deduplication ID. The later entries would
+     * otherwise overtake it.
+     */
+    void checkBatch(List<Struct> entries) {
+        for (Struct entry : fifo ? entries : List.<Struct>of()) {
+            if (!entry.has(Field.MESSAGE_GROUP_ID)) {
+                throw invalid(Struct.mustContain(Field.MESSAGE_GROUP_ID.jsonName));
+            } else if (!entry.has(Field.MESSAGE_DEDUPLICATION_ID)) {
+                requireContentBasedDeduplication();
+            }
+        }
+    }
+
+    private void requireContentBasedDeduplication() {
+        if (!QueueAttribute.CONTENT_BASED_DEDUPLICATION.label(queue).equals("true")) {
+            throw invalid("The queue should either have ContentBasedDeduplication enabled or MessageDeduplicationId "
+                    + "provided explicitly");
+        }
     }
 
     Encoded encode(Struct entry) {
@@ -68,6 +95,11 @@ final class MessageEncoder {
                 JSON_START.indexOf(payload[0]) >= 0 && Json.isJson(payload) ? Response.JSON : Response.TEXT;
         var body = new MessageBody(payload, contentType, headers, System.currentTimeMillis(), key);
         checkNodeLimits(body);
+        if (requestTrace != null && system.isEmpty()) {
+            headers.put(ReservedHeaders.REQUEST_TRACE, requestTrace);
+            MessageBody traced = body.withHeaders(headers);
+            body = traced.metadataLength() <= MessageBody.MAX_METADATA_LENGTH ? traced : body;
+        }
         return new Encoded(
                 new OutgoingMessage(body, delayMillis(entry), -1),
                 new Struct()
@@ -81,8 +113,8 @@ final class MessageEncoder {
         long size = size(entry);
         long limit = QueueAttribute.maxMessageBytes(queue);
         if (size > limit) {
-            throw invalid("the message has " + size + " bytes with its attributes, more than the limit of " + limit
-                    + " (MaximumMessageSize)");
+            throw invalid(
+                    "One or more parameters are invalid. Reason: Message must be shorter than " + limit + " bytes.");
         } else if (!Text.isXml(body)) {
             throw SqsError.INVALID_MESSAGE_CONTENTS.exception(
                     "the body has a character that XML 1.0 does not allow: encode binary data, for example in Base64");
@@ -100,7 +132,7 @@ final class MessageEncoder {
             if (!MessageAttribute.isValidName(name)) {
                 throw MessageAttribute.invalid(
                         name,
-                        "a name has 1 to 256 of the characters A-Z a-z 0-9 . _ -, has dots only between other "
+                        "a name has 1 to 256 letters, digits and characters . _ -, has dots only between other "
                                 + "characters, and does not start with AWS. or Amazon.");
             }
             attributes.put(name, MessageAttribute.parse(name, struct));
@@ -136,9 +168,7 @@ final class MessageEncoder {
         }
         headers.put(ReservedHeaders.GROUP, group);
         if (id == null) {
-            if (!QueueAttribute.CONTENT_BASED_DEDUPLICATION.label(queue).equals("true")) {
-                throw invalid("the message needs a MessageDeduplicationId, or the queue ContentBasedDeduplication");
-            }
+            requireContentBasedDeduplication();
             id = Digests.sha256Hex(payload);
         }
         if (!QueueAttribute.DEDUPLICATION_SCOPE.label(queue).equals("messageGroup")) {
@@ -151,8 +181,11 @@ final class MessageEncoder {
     private static @Nullable String identifier(Struct entry, Field field) {
         String text = entry.text(field);
         if (text != null && (text.isEmpty() || text.length() > MAX_ID_LENGTH || !Text.isPrintable(text))) {
-            throw invalid(
-                    field.jsonName + " must be 1 to " + MAX_ID_LENGTH + " printable ASCII characters without spaces");
+            throw Struct.invalid(
+                    field,
+                    text,
+                    field.jsonName + " can only include alphanumeric and punctuation characters. 1 to " + MAX_ID_LENGTH
+                            + " in length.");
         }
         return text;
     }
@@ -161,7 +194,10 @@ final class MessageEncoder {
     private long delayMillis(Struct entry) {
         int seconds = entry.number(Field.DELAY_SECONDS, 0, QueueAttribute.MAX_DELAY_SECONDS, -1);
         if (fifo && seconds > 0) {
-            throw invalid("a FIFO queue delays all messages alike: set DelaySeconds on the queue, not on the message");
+            throw Struct.invalid(
+                    Field.DELAY_SECONDS,
+                    Integer.toString(seconds),
+                    "The request include parameter that is not valid for this queue type.");
         }
         long millis = fifo || seconds < 0 ? -1 : seconds * 1000L;
         if (queue.settings().expiresBeforeDelivery(fifo, millis, -1)) {

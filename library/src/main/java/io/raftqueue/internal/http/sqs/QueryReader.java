@@ -2,6 +2,7 @@ package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.json.Json;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -49,6 +50,20 @@ final class QueryReader {
             start = end + 1;
         }
         return null;
+    }
+
+    /** Returns the query of a URL as a form. The server reads each byte of it as one character. */
+    static byte[] bytes(String rawQuery) {
+        return rawQuery.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    /** Returns one form with the parameters of both. */
+    static byte[] join(byte[] first, byte[] second) {
+        return ByteBuffer.allocate(first.length + 1 + second.length)
+                .put(first)
+                .put((byte) '&')
+                .put(second)
+                .array();
     }
 
     static Struct read(byte[] form, Action action) {

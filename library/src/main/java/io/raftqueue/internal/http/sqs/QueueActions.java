@@ -3,8 +3,10 @@ package io.raftqueue.internal.http.sqs;
 import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.queue.QueueMetadata;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.text.Causes;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +39,12 @@ final class QueueActions {
             var change = new AttributeChange(attributes, fifo);
             request.describe(name, attributes);
             request.require(change.redriveTarget() == null ? ClientRole.SEND : ClientRole.ADMIN, name);
-            checkTarget(request, change);
-            return asAttributeErrors(request.queues().create(name, change.toCreation(tags)))
+            checkTarget(request, name, change);
+            var labels = new HashMap<>(tags);
+            if (request.hasLevel8()) { // an older member would ignore it, and report other message IDs
+                labels.put(QueueMetadata.ID_SALT, Identifiers.newIdSalt());
+            }
+            return asAttributeErrors(request.queues().create(name, change.toCreation(labels)))
                     .thenAccept(created -> {
                         if (!created) {
                             compare(change, request.known(name));
@@ -52,15 +58,20 @@ final class QueueActions {
         QueueAttribute different = change.findDifference(existing);
         if (different != null) {
             throw SqsError.QUEUE_NAME_EXISTS.exception(
-                    "queue " + existing.name() + " already exists with another value for " + different.wireName);
+                    "A queue already exists with the same name and a different value for attribute "
+                            + different.wireName);
         }
     }
 
     /** A redrive policy sends messages to its target. */
-    private static void checkTarget(SqsRequest request, AttributeChange change) {
+    private static void checkTarget(SqsRequest request, String source, AttributeChange change) {
         String target = change.redriveTarget();
         if (target != null) {
             request.check(ClientRole.SEND, target);
+            ReplicatedQueueStats existing = request.queues().stats(target);
+            if (existing != null) {
+                RedriveAllowPolicy.check(existing, source);
+            }
         }
     }
 
@@ -107,8 +118,8 @@ final class QueueActions {
         return request.current(name).thenCompose(queue -> {
             var change = new AttributeChange(attributes, QueueAttribute.isFifo(queue));
             request.describe(name, attributes);
-            checkTarget(request, change);
-            return request.respond(asAttributeErrors(request.queues().update(name, change.toUpdate())));
+            checkTarget(request, name, change);
+            return request.respond(asAttributeErrors(request.queues().updateAndExtend(name, change.toUpdate())));
         });
     }
 

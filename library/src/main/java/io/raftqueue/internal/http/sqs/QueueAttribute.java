@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Setting;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,11 @@ enum QueueAttribute {
                 return attribute;
             }
         }
-        throw SqsError.INVALID_ATTRIBUTE_NAME.exception("a queue has no attribute " + Uri.abbreviate(name));
+        throw unknown(name);
+    }
+
+    static SqsException unknown(String name) {
+        return SqsError.INVALID_ATTRIBUTE_NAME.exception("Unknown Attribute " + Text.excerpt(name) + ".");
     }
 
     /** Returns the value of this attribute, or null if the queue does not have it. */
@@ -66,7 +69,10 @@ enum QueueAttribute {
         return switch (this) {
             case QUEUE_ARN -> Identifiers.queueArn(region, queue.name());
             case MESSAGES -> Long.toString(queue.depth());
-            case MESSAGES_NOT_VISIBLE -> Long.toString(queue.deliveries().leased());
+            // SQS has no count of dead letters that stay in their queue, which would then look empty.
+            case MESSAGES_NOT_VISIBLE ->
+                Long.toString(
+                        (long) queue.deliveries().leased() + queue.deliveries().dead());
             case MESSAGES_DELAYED -> Long.toString(queue.deliveries().delayed());
             case CREATED -> Long.toString(queue.metadata().createdAtMillis() / 1000);
             case LAST_MODIFIED -> Long.toString(queue.metadata().modifiedAtMillis() / 1000);
@@ -88,7 +94,8 @@ enum QueueAttribute {
                 isFifo(queue) ? label(queue) : null;
             case KMS_DATA_KEY_REUSE_PERIOD -> queue.metadata().labels().get(labelName);
             case MANAGED_SSE_ENABLED -> "false";
-            case POLICY, REDRIVE_ALLOW_POLICY, KMS_MASTER_KEY_ID -> null;
+            case REDRIVE_ALLOW_POLICY -> RedriveAllowPolicy.stored(queue);
+            case POLICY, KMS_MASTER_KEY_ID -> null;
         };
     }
 

@@ -1,6 +1,8 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.internal.http.Response;
+import io.raftqueue.internal.queue.ReplicatedQueueStats;
+import io.raftqueue.internal.spi.RawQueues.Accept;
 import io.raftqueue.internal.spi.RawQueues.Settled;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,11 +29,12 @@ final class ReceiptActions {
 
     static CompletableFuture<Response> delete(SqsRequest request) {
         String name = request.queue();
-        List<String> receipt = List.of(receiptOf(request.parameters()));
+        String receipt = receiptOf(request.parameters());
         return request.withQueue(
                 name,
                 queue -> request.respond(
-                        request.queues().ack(name, receipt), results -> emptyResult(deleteError(results.get(0)))));
+                        request.queues().ack(name, List.of(receipt), accepted(queue)),
+                        results -> emptyResult(deleteError(queue, receipt, results.get(0)))));
     }
 
     static CompletableFuture<Response> deleteBatch(SqsRequest request) {
@@ -41,10 +44,10 @@ final class ReceiptActions {
             List<String> receipts = valid.stream().map(Batch.Entry::value).toList();
             CompletableFuture<List<Settled>> acked = receipts.isEmpty()
                     ? CompletableFuture.completedFuture(List.of())
-                    : request.queues().ack(queue.name(), receipts);
+                    : request.queues().ack(queue.name(), receipts, accepted(queue));
             return request.respond(acked, results -> {
                 for (int i = 0; i < valid.size(); i++) {
-                    report(batch, valid.get(i).id(), deleteError(results.get(i)));
+                    report(batch, valid.get(i).id(), deleteError(queue, receipts.get(i), results.get(i)));
                 }
                 return batch.result();
             });
@@ -57,8 +60,8 @@ final class ReceiptActions {
         return request.withQueue(
                 name,
                 queue -> request.respond(
-                        request.queues().setLease(name, List.of(change.receipt()), change.timeout()),
-                        results -> emptyResult(visibilityError(results.get(0)))));
+                        request.queues().setLease(name, List.of(change.receipt()), change.timeout(), accepted(queue)),
+                        results -> emptyResult(visibilityError(change.receipt(), results.get(0)))));
     }
 
     /** Takes one command for each distinct timeout, which is usually one. */
@@ -77,9 +80,10 @@ final class ReceiptActions {
                 List<String> receipts =
                         entries.stream().map(entry -> entry.value().receipt()).toList();
                 all = all.thenCombine(
-                        request.queues().setLease(queue.name(), receipts, group.getKey()), (same, results) -> {
+                        request.queues().setLease(queue.name(), receipts, group.getKey(), accepted(queue)),
+                        (same, results) -> {
                             for (int i = 0; i < entries.size(); i++) {
-                                report(same, entries.get(i).id(), visibilityError(results.get(i)));
+                                report(same, entries.get(i).id(), visibilityError(receipts.get(i), results.get(i)));
                             }
                             return same;
                         });
@@ -92,19 +96,32 @@ final class ReceiptActions {
         return entry.required(Field.RECEIPT_HANDLE);
     }
 
-    /** Deleting with a stale receipt succeeds and changes nothing, so that a delete can be repeated. */
-    private static @Nullable SqsException deleteError(Settled result) {
-        return result == Settled.INVALID
-                ? SqsError.RECEIPT_HANDLE_IS_INVALID.exception(
-                        "this is not a receipt handle of this cluster: pass it exactly as ReceiveMessage returned it")
-                : null;
+    /** If only the latest handle counted, a handler that outlasts the visibility timeout would run again without end. */
+    private static Accept accepted(ReplicatedQueueStats queue) {
+        return QueueAttribute.isFifo(queue) ? Accept.LATEST : Accept.ANY;
     }
 
-    private static @Nullable SqsException visibilityError(Settled result) {
+    /** In a standard queue, deleting with a stale receipt succeeds and changes nothing. Repeating a delete always does. */
+    private static @Nullable SqsException deleteError(ReplicatedQueueStats queue, String receipt, Settled result) {
+        return result == Settled.STALE && QueueAttribute.isFifo(queue)
+                ? Struct.invalid(Field.RECEIPT_HANDLE, receipt, "The receipt handle has expired.")
+                : handleError(receipt, result);
+    }
+
+    private static @Nullable SqsException visibilityError(String receipt, Settled result) {
         return result == Settled.STALE
-                ? SqsError.INVALID_PARAMETER_VALUE.exception("the receipt handle has expired: the message was received "
-                        + "again, dead-lettered or deleted in the meantime, or it belongs to another queue")
-                : deleteError(result);
+                ? Struct.invalid(
+                        Field.RECEIPT_HANDLE,
+                        receipt,
+                        "Message does not exist or is not available for visibility timeout change.")
+                : handleError(receipt, result);
+    }
+
+    private static @Nullable SqsException handleError(String receipt, Settled result) {
+        return result == Settled.INVALID
+                ? SqsError.RECEIPT_HANDLE_IS_INVALID.exception(
+                        "The input receipt handle \"" + Text.excerpt(receipt) + "\" is not a valid receipt handle.")
+                : null;
     }
 
     private static Struct emptyResult(@Nullable SqsException error) {

@@ -72,7 +72,6 @@ final class ReceiveAction {
         // Rejecting the request now for lack of memory is much cheaper than giving messages back.
         long expected = Math.min(max, stats.available(true));
         call.responseMemory().expectMessages(expected == 0 ? 0 : stats.bytes() / stats.totalMessages(), (int) expected);
-        boolean fifo = QueueAttribute.isFifo(stats);
         CompletableFuture<List<Received>> started = request.queues().receive(queue, max, wait, lease, null);
         fetch = started;
         if (shuttingDown || abortReason != null) {
@@ -83,12 +82,12 @@ final class ReceiveAction {
                     if (failure != null && !started.isCancelled()) {
                         throw new CompletionException(failure);
                     }
-                    return respond(failure == null ? messages : List.of(), fifo);
+                    return respond(failure == null ? messages : List.of(), stats);
                 },
                 call::execute);
     }
 
-    private Response respond(List<Received> messages, boolean fifo) {
+    private Response respond(List<Received> messages, ReplicatedQueueStats stats) {
         List<String> receipts = messages.stream().map(Received::receipt).toList();
         try {
             if (abortReason != null) {
@@ -102,7 +101,8 @@ final class ReceiveAction {
                             .mapToLong(message ->
                                     message.body().size() + message.body().metadataLength())
                             .sum());
-            var decoder = new MessageDecoder(queue, fifo, () -> Identifiers.region(call), request.parameters());
+            var decoder =
+                    new MessageDecoder(request.latest(stats), () -> Identifiers.region(call), request.parameters());
             Response response = request.response(new Struct()
                     .with(Field.MESSAGES, messages.stream().map(decoder::decode).toList()));
             fetch = null; // so that a slow client holds only the response

@@ -44,10 +44,7 @@ record RedrivePolicy(String targetArn, long maxReceiveCount) {
             throw invalid(Json.errorMessage(e));
         }
         String arn = members.get(TARGET);
-        if (arn == null
-                || arn.length() > MAX_ARN_LENGTH
-                || !Text.isPrintable(arn)
-                || !Name.isValid(Identifiers.queueName(arn))) {
+        if (arn == null || !isQueueArn(arn)) {
             throw invalid(TARGET + " must be the QueueArn of a queue");
         }
         String count = members.get(COUNT);
@@ -56,6 +53,10 @@ record RedrivePolicy(String targetArn, long maxReceiveCount) {
                 count == null
                         ? DEFAULT_COUNT
                         : Struct.number(COUNT, count, 1, MAX_COUNT, SqsError.INVALID_ATTRIBUTE_VALUE));
+    }
+
+    static boolean isQueueArn(String arn) {
+        return arn.length() <= MAX_ARN_LENGTH && Text.isPrintable(arn) && Name.isValid(Identifiers.queueName(arn));
     }
 
     private static SqsException invalid(String reason) {

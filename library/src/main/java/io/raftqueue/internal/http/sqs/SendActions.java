@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code SendMessage} and {@code SendMessageBatch}. Each is one command, which never creates the queue. */
 final class SendActions {
     private static final int MAX_INVOCATION_ID_LENGTH = 128;
+    private static final int MAX_TRACE_LENGTH = 1_024;
 
     private SendActions() {}
 
@@ -19,7 +20,7 @@ final class SendActions {
             Encoded encoded = encoder(request, queue).encode(request.parameters());
             return request.respond(
                     request.queues().send(queue.name(), List.of(encoded.message()), invocationId(request.call())),
-                    ids -> result(queue, encoded, ids.get(0)));
+                    ids -> result(request.latest(queue), encoded, ids.get(0)));
         });
     }
 
@@ -29,17 +30,21 @@ final class SendActions {
             long bytes =
                     batch.entries().stream().mapToLong(MessageEncoder::size).sum();
             if (bytes > MessageEncoder.MAX_BYTES) {
-                throw SqsError.BATCH_TOO_LONG.exception("the messages have " + bytes
-                        + " bytes together, more than the limit of " + MessageEncoder.MAX_BYTES);
+                throw SqsError.BATCH_TOO_LONG.exception("Batch requests cannot be longer than "
+                        + MessageEncoder.MAX_BYTES + " bytes. You have sent " + bytes + " bytes.");
             }
-            List<Batch.Entry<Encoded>> valid = batch.parse(encoder(request, queue)::encode);
+            MessageEncoder encoder = encoder(request, queue);
+            encoder.checkBatch(batch.entries());
+            List<Batch.Entry<Encoded>> valid = batch.parse(encoder::encode);
             if (valid.isEmpty()) {
                 return CompletableFuture.completedFuture(request.response(batch.result()));
             }
             var messages = valid.stream().map(entry -> entry.value().message()).toList();
             return request.respond(request.queues().send(queue.name(), messages, invocationId(request.call())), ids -> {
                 for (int i = 0; i < valid.size(); i++) {
-                    batch.succeed(valid.get(i).id(), result(queue, valid.get(i).value(), ids.get(i)));
+                    batch.succeed(
+                            valid.get(i).id(),
+                            result(request.latest(queue), valid.get(i).value(), ids.get(i)));
                 }
                 return batch.result();
             });
@@ -47,12 +52,19 @@ final class SendActions {
     }
 
     private static MessageEncoder encoder(SqsRequest request, ReplicatedQueueStats queue) {
-        return new MessageEncoder(queue, request.queues().maxMessageBytes());
+        String trace = request.call().header("X-Amzn-Trace-Id");
+        // An older member would count the header as content, and disagree on whether a send is a retry.
+        boolean traced = trace != null
+                && !trace.isEmpty()
+                && trace.length() <= MAX_TRACE_LENGTH
+                && Text.isXml(trace)
+                && request.hasLevel8();
+        return new MessageEncoder(queue, request.queues().maxMessageBytes(), traced ? trace : null);
     }
 
     private static Struct result(ReplicatedQueueStats queue, Encoded encoded, long id) {
         return encoded.checksums()
-                .with(Field.MESSAGE_ID, Identifiers.messageId(queue.name(), id))
+                .with(Field.MESSAGE_ID, Identifiers.messageId(queue, id))
                 .with(Field.SEQUENCE_NUMBER, QueueAttribute.isFifo(queue) ? Identifiers.sequenceNumber(id) : null);
     }
 

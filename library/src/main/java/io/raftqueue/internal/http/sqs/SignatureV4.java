@@ -27,18 +27,29 @@ final class SignatureV4 implements RequestSignature {
     private static final Duration MAX_SKEW = Duration.ofMinutes(15);
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+    private static final String SQS = "sqs";
+    private static final String STS = "sts";
     private static final Pattern SPACES = Pattern.compile("[ \t]+");
+    private static final Pattern ESCAPABLE = Pattern.compile("%[0-9A-Fa-f]{2}|[^A-Za-z0-9._~&=-]");
     private static final String REMEDY = ": \"queue token NAME ROLES --sqs\" on a node creates credentials";
 
     private final Instant now;
+    private final String method;
+    private String service = SQS;
     private @Nullable Authorization authorization;
     private String timestamp = "";
     private String secret = "";
     private @Nullable SqsException failure;
 
     /** @param now when the request arrived */
-    SignatureV4(Instant now) {
+    SignatureV4(Instant now, String method) {
         this.now = now;
+        this.method = method;
+    }
+
+    /** Sets the action, which only the body may tell. It determines the service that {@link #covers} requires. */
+    void action(@Nullable String name) {
+        service = Action.GET_CALLER_IDENTITY.wireName.equals(name) ? STS : SQS;
     }
 
     @Override
@@ -68,7 +79,7 @@ final class SignatureV4 implements RequestSignature {
         Authorization parsed = Authorization.parse(header);
         if (parsed == null) {
             throw mismatch("the Authorization header must have Credential, SignedHeaders and Signature");
-        } else if (!parsed.service().equals("sqs")) {
+        } else if (!parsed.service().equals(SQS) && !parsed.service().equals(STS)) {
             throw mismatch("the credential must be scoped to the service sqs");
         } else if (!parsed.signedHeaders().contains("host")) {
             throw mismatch("the Host header must be signed");
@@ -84,15 +95,18 @@ final class SignatureV4 implements RequestSignature {
     }
 
     private String checkedTimestamp(RequestHead head, Authorization parsed) {
-        String text = String.valueOf(head.header("X-Amz-Date"));
+        String amzDate = head.header("X-Amz-Date");
+        String given = String.valueOf(amzDate != null ? amzDate : head.header("Date"));
         Instant signedAt;
         try {
-            signedAt = TIMESTAMP.parse(text, Instant::from);
+            boolean httpDate = amzDate == null && given.contains(" ");
+            signedAt = (httpDate ? DateTimeFormatter.RFC_1123_DATE_TIME : TIMESTAMP).parse(given, Instant::from);
         } catch (DateTimeParseException e) {
-            throw mismatch("the request needs an X-Amz-Date header such as 20260131T120000Z");
+            throw mismatch("the request needs an X-Amz-Date or Date header such as 20260131T120000Z");
         }
+        String text = TIMESTAMP.format(signedAt);
         if (!text.startsWith(parsed.date() + "T")) {
-            throw mismatch("the date of the credential is not that of X-Amz-Date");
+            throw mismatch("the date of the credential is not that of the request");
         }
         if (Duration.between(signedAt, now).abs().compareTo(MAX_SKEW) > 0) {
             throw SqsError.REQUEST_EXPIRED.exception("the request was signed at " + signedAt + ", more than "
@@ -106,7 +120,35 @@ final class SignatureV4 implements RequestSignature {
         Authorization signed = authorization;
         if (signed == null) {
             return false;
+        } else if (!signed.service().equals(service)) {
+            failure = mismatch("the credential must be scoped to the service " + service);
+            return false;
         }
+        // Some clients sign the query as they send it, and others in its normal form. Both mean the same.
+        String normal = normalized(head.rawQuery());
+        if (matches(signed, head, normal, body)
+                || (!normal.equals(head.rawQuery()) && matches(signed, head, head.rawQuery(), body))) {
+            return true;
+        }
+        failure = mismatch("the signature does not match the request: check the secret access key, and that no proxy "
+                + "changes the Host header, the path or the body");
+        return false;
+    }
+
+    /** Escapes exactly the characters that are not unreserved, in upper case, and keeps the separators. */
+    private static String normalized(String query) {
+        return ESCAPABLE.matcher(query).replaceAll(match -> {
+            String text = match.group();
+            char c = text.length() == 3
+                    ? (char) HexFormat.fromHexDigits(text, 1, 3)
+                    : text.equals("+") ? ' ' : text.charAt(0);
+            return Text.isName(String.valueOf(c), 1, "._~-")
+                    ? String.valueOf(c)
+                    : "%" + HexFormat.of().withUpperCase().toHexDigits((byte) c);
+        });
+    }
+
+    private boolean matches(Authorization signed, RequestHead head, String query, byte[] body) {
         byte[] key = utf8("AWS4" + secret);
         for (String part : List.of(signed.date(), signed.region(), signed.service(), Authorization.TERMINATOR)) {
             key = AccessKey.hmac(key, part);
@@ -116,21 +158,16 @@ final class SignatureV4 implements RequestSignature {
                 Authorization.ALGORITHM,
                 timestamp,
                 signed.scope(),
-                Digests.sha256Hex(utf8(canonicalRequest(head, signed.signedHeaders(), body))));
+                Digests.sha256Hex(utf8(canonicalRequest(head, query, signed.signedHeaders(), body))));
         String expected = HexFormat.of().formatHex(AccessKey.hmac(key, toSign));
-        if (MessageDigest.isEqual(utf8(expected), utf8(signed.signature()))) {
-            return true;
-        }
-        failure = mismatch("the signature does not match the request: check the secret access key, and that no proxy "
-                + "changes the Host header, the path or the body");
-        return false;
+        return MessageDigest.isEqual(utf8(expected), utf8(signed.signature()));
     }
 
     /** The body is always hashed here: a hash that the client declares in a header proves nothing. */
-    private static String canonicalRequest(RequestHead head, List<String> signedHeaders, byte[] body) {
-        var text = new StringBuilder("POST\n");
+    private String canonicalRequest(RequestHead head, String query, List<String> signedHeaders, byte[] body) {
+        var text = new StringBuilder(method + "\n");
         text.append(head.rawPath().replace("%", "%25")).append('\n');
-        text.append(canonicalQuery(head.rawQuery())).append('\n');
+        text.append(canonicalQuery(query)).append('\n');
         for (String name : signedHeaders) {
             text.append(name).append(':');
             String separator = "";

@@ -1,12 +1,16 @@
 package io.raftqueue.internal.http.sqs;
 
 import io.raftqueue.RaftNode;
+import io.raftqueue.internal.http.auth.Permission;
+import io.raftqueue.internal.http.json.ProblemJson;
 import io.raftqueue.internal.http.server.Protocol;
 import io.raftqueue.internal.http.server.Route;
 import io.raftqueue.internal.http.server.Routes;
 import io.raftqueue.internal.spi.NodeInternals;
 import io.raftqueue.internal.spi.RawQueues;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -24,13 +28,40 @@ public record SqsApi(RaftNode node) implements Protocol {
     public void install(Context server) {
         RawQueues queues = NodeInternals.of(node).rawQueues();
         if (queues != null) {
-            server.routes()
-                    .add((method, path, header) -> method.equals("POST") ? match(server, queues, path, header) : null);
+            server.routes().add((method, path, query, header) -> switch (method) {
+                case "POST" -> matchPost(server, queues, path, query, header);
+                case "GET" -> matchGet(server, queues, path, query);
+                default -> null;
+            });
         }
     }
 
-    private static @Nullable Route match(
-            Context server, RawQueues queues, List<String> path, Function<String, @Nullable String> header) {
+    private static @Nullable Route matchGet(Context server, RawQueues queues, List<String> path, String query) {
+        if (!Identifiers.isSqsPath(path)) {
+            return null;
+        } else if (hasAction(query)) {
+            return SqsExchange.get(server, queues).route(0);
+        }
+        return path.isEmpty()
+                ? null
+                : new Route(
+                        call -> CompletableFuture.completedFuture(XmlWriter.unknownOperation()),
+                        Permission.PUBLIC,
+                        ProblemJson.FORMAT,
+                        0,
+                        Set.of());
+    }
+
+    private static boolean hasAction(String query) {
+        return QueryReader.actionName(QueryReader.bytes(query)) != null;
+    }
+
+    private static @Nullable Route matchPost(
+            Context server,
+            RawQueues queues,
+            List<String> path,
+            String query,
+            Function<String, @Nullable String> header) {
         if (!Identifiers.isSqsPath(path)) {
             return null;
         }
@@ -41,8 +72,9 @@ public record SqsApi(RaftNode node) implements Protocol {
         }
         String type = header.apply("Content-Type");
         boolean form = startsWith(type, FORM);
-        if ((form || type == null) && startsWith(header.apply("Authorization"), Authorization.ALGORITHM)) {
-            return SqsExchange.signedForm(server, queues).route(BODY_BYTES);
+        if (hasAction(query)
+                || ((form || type == null) && startsWith(header.apply("Authorization"), Authorization.ALGORITHM))) {
+            return SqsExchange.form(server, queues).route(BODY_BYTES);
         }
         // Only its body tells whether an unsigned form is SQS, and the server reads little from unknown clients.
         return form && (!server.accessControl().hasAccessFile() || isSmall(header.apply("Content-Length")))

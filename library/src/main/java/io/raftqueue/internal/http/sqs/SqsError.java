@@ -25,7 +25,7 @@ enum SqsError {
     REQUEST_EXPIRED(403, "RequestExpired"),
     ACCESS_DENIED(403, "AccessDenied"),
     REQUEST_THROTTLED(403, "RequestThrottled"),
-    /** A receive that an overloaded node rejects. A Celery worker polls again after a 503, but exits after a 403. */
+    /** A receive beyond the node's capacity or the token's rate. A Celery worker polls again after a 503, but exits after a 403. */
     RECEIVE_THROTTLED(503, "RequestThrottled"),
     OVER_LIMIT(403, "OverLimit"),
     REQUEST_TIMEOUT(408, "RequestTimeout"),

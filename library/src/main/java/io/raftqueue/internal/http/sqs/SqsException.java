@@ -1,6 +1,9 @@
 package io.raftqueue.internal.http.sqs;
 
-/** Fails a request, or one entry of a batch, with an error of SQS. */
+/**
+ * Fails a request, or one entry of a batch, with an error of SQS. Where the wording of SQS is known, the message has it,
+ * because some libraries recognize errors only by that.
+ */
 final class SqsException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

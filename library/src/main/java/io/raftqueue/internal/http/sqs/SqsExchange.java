@@ -31,6 +31,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     private final Protocol.Context server;
     private final RawQueues queues;
     private final WireFormat wire;
+    private final boolean byGet;
     private final String requestId = Identifiers.requestId();
 
     /** The action of a JSON request; null for a form. */
@@ -45,49 +46,63 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     /** For a form, this is known only once the body has been read. */
     private boolean receiving;
 
-    private SqsExchange(Protocol.Context server, RawQueues queues, @Nullable String target, boolean recognized) {
+    private SqsExchange(
+            Protocol.Context server, RawQueues queues, @Nullable String target, boolean recognized, boolean byGet) {
+        this.byGet = byGet;
         this.server = server;
         this.queues = queues;
         this.target = target;
         this.recognized = recognized;
         this.receiving = Action.RECEIVE_MESSAGE.wireName.equals(target);
         this.wire = target == null ? XmlWriter.INSTANCE : JsonWriter.INSTANCE;
-        this.signature = recognized ? new SignatureV4(Instant.now()) : null;
+        this.signature = recognized ? new SignatureV4(Instant.now(), byGet ? "GET" : "POST") : null;
     }
 
     static SqsExchange json(Protocol.Context server, RawQueues queues, String action) {
-        return new SqsExchange(server, queues, action, true);
+        return new SqsExchange(server, queues, action, true, false);
     }
 
-    static SqsExchange signedForm(Protocol.Context server, RawQueues queues) {
-        return new SqsExchange(server, queues, null, true);
+    static SqsExchange get(Protocol.Context server, RawQueues queues) {
+        return new SqsExchange(server, queues, null, true, true);
+    }
+
+    /** A form that its signature or its URL shows to be SQS. */
+    static SqsExchange form(Protocol.Context server, RawQueues queues) {
+        return new SqsExchange(server, queues, null, true, false);
     }
 
     static SqsExchange unsignedForm(Protocol.Context server, RawQueues queues) {
-        return new SqsExchange(server, queues, null, false);
+        return new SqsExchange(server, queues, null, false, false);
     }
 
     /** The route requires nothing, because permissions are checked and rates charged only after the signature. */
     Route route(int bodyLimit) {
-        return new Route(this, Permission.PUBLIC, this, bodyLimit, Set.of(), signature);
+        return new Route(
+                this, Permission.PUBLIC, this, bodyLimit, byGet ? Set.of(Route.Trait.UNSAFE_GET) : Set.of(), signature);
     }
 
     @Override
     public CompletableFuture<Response> handle(Call call) {
-        String name = target != null ? target : QueryReader.actionName(call.body());
+        String named = target != null ? target : QueryReader.actionName(call.body());
+        boolean inUrl = named == null && !call.rawQuery().isEmpty();
+        byte[] content = inUrl ? QueryReader.join(QueryReader.bytes(call.rawQuery()), call.body()) : call.body();
+        String name = inUrl ? QueryReader.actionName(content) : named;
         if (name == null && !recognized) {
             throw server.routes().noRoute(call.uri().path());
         }
         recognized = true;
         try {
-            authenticate(call);
+            receiving = Action.RECEIVE_MESSAGE.wireName.equals(name);
+            checkUrl(call);
+            authenticate(call, name);
             if (name == null) {
-                throw SqsError.MISSING_PARAMETER.exception("the request must contain the parameter Action");
+                throw SqsError.MISSING_PARAMETER.exception(Struct.mustContain("Action"));
             }
             Action action = Action.named(name);
-            receiving = action == Action.RECEIVE_MESSAGE;
-            Struct parameters =
-                    target != null ? JsonReader.read(call.body(), action) : QueryReader.read(call.body(), action);
+            if (inUrl && !call.uri().path().isEmpty() && action.isForEndpointOnly()) {
+                throw Action.invalid(name);
+            }
+            Struct parameters = target != null ? JsonReader.read(content, action) : QueryReader.read(content, action);
             if (!queues.isSupported()) {
                 throw SqsError.SERVICE_UNAVAILABLE.exception(
                         "SQS is available once the cluster has a leader and all its nodes run release 0.3.0 or later");
@@ -100,9 +115,22 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
         }
     }
 
-    private void authenticate(Call call) {
+    private void checkUrl(Call call) {
+        // The server lets a browser pass if it reports no other site, but it also does so after another site has
+        // redirected an address that the user opened. No SQS client in a browser uses GET.
+        if (byGet && call.header("Sec-Fetch-Site") != null) {
+            throw Problem.CROSS_SITE_REQUEST.reject("a browser may not make SQS requests by GET: use POST");
+        }
+        // Even while tokens are not enforced: the audit log would show the access key in the URL.
+        if (server.accessControl().hasAccessFile() && call.uri().parameter("X-Amz-Credential") != null) {
+            throw SignatureV4.unsigned();
+        }
+    }
+
+    private void authenticate(Call call, @Nullable String action) {
         AccessControl access = server.accessControl();
         if (signature != null) {
+            signature.action(action);
             access.verify(call, signature, call.body());
         } else if (!call.principal().unrestricted()) {
             SqsException unsigned = SignatureV4.unsigned();
@@ -132,6 +160,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
             case LIST_QUEUE_TAGS -> TagActions.list(request);
             case TAG_QUEUE -> TagActions.tag(request);
             case UNTAG_QUEUE -> TagActions.untag(request);
+            case GET_CALLER_IDENTITY -> CallerIdentityAction.get(request);
             case ADD_PERMISSION, REMOVE_PERMISSION ->
                 throw unsupported(request, "permissions are granted in the access file, with \"queue token\"");
             case START_MESSAGE_MOVE_TASK, CANCEL_MESSAGE_MOVE_TASK, LIST_MESSAGE_MOVE_TASKS ->
@@ -161,7 +190,7 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     public Response format(Problem.Details details, Response bare) {
         if (!recognized) {
             return ProblemJson.FORMAT.format(details, bare);
-        } else if (receiving && details.problem() == Problem.OVERLOADED) {
+        } else if (receiving && SqsError.of(details.problem()) == SqsError.REQUEST_THROTTLED) {
             return error(SqsError.RECEIVE_THROTTLED, details.detail(), bare.headers());
         }
         SqsError error = details.problem() == Problem.NOT_ALLOWED && signature != null
@@ -173,11 +202,12 @@ final class SqsExchange implements Call.Handler, ErrorFormat {
     private Response error(SqsError error, String message, Map<String, String> otherHeaders) {
         var headers = new HashMap<>(otherHeaders);
         headers.put(REQUEST_ID, requestId);
+        headers.put("Cache-Control", "no-store");
         if (target != null) {
             headers.put("x-amzn-query-error", error.code + ";" + error.fault());
         }
         var out = new ResponseBuffer(bytes -> {});
-        wire.writeError(error, message, requestId, out);
+        wire.writeError(error, error == SqsError.QUEUE_DOES_NOT_EXIST ? wire.noSuchQueue() : message, requestId, out);
         return Response.of(error.status, wire.contentType(), out, headers);
     }
 }

@@ -8,11 +8,13 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.AccessControl;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.spi.RawQueues;
 import io.raftqueue.internal.text.Name;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -38,7 +40,7 @@ record SqsRequest(
     /** Returns the name if the client may use that queue for this action. */
     String authorized(String queue) {
         if (!Name.isValid(queue)) {
-            throw noSuchQueue(queue);
+            throw noSuchQueue();
         }
         call.action(action.wireName + " " + queue);
         if (action.role != null) {
@@ -69,6 +71,16 @@ record SqsRequest(
         }
     }
 
+    /** Whether all members have what level 8 adds, so that none would misread what this request stores. */
+    boolean hasLevel8() {
+        return queues.formatLevel() >= CommandCodec.LEVEL_8;
+    }
+
+    /** Returns the queue as this node knows it now. It may have been recreated since the request found it. */
+    ReplicatedQueueStats latest(ReplicatedQueueStats found) {
+        return Objects.requireNonNullElse(queues.stats(found.name()), found);
+    }
+
     /** Whether the client has any role for the queue. */
     boolean maySee(String queue) {
         return Stream.of(ClientRole.values()).anyMatch(role -> call.principal().may(role, queue));
@@ -95,14 +107,13 @@ record SqsRequest(
     ReplicatedQueueStats known(String queue) {
         ReplicatedQueueStats stats = queues.stats(queue);
         if (stats == null) {
-            throw noSuchQueue(queue);
+            throw noSuchQueue();
         }
         return stats;
     }
 
-    private static SqsException noSuchQueue(String queue) {
-        return SqsError.QUEUE_DOES_NOT_EXIST.exception(
-                "there is no queue " + Uri.abbreviate(queue) + ": CreateQueue creates it");
+    private SqsException noSuchQueue() {
+        return SqsError.QUEUE_DOES_NOT_EXIST.exception(wire.noSuchQueue());
     }
 
     /** Responds with the result of a command. It is built on the I/O thread, not on the node's own. */
@@ -118,6 +129,7 @@ record SqsRequest(
     Response response(Struct result) {
         var out = new ResponseBuffer(call.responseMemory()::take);
         wire.writeResult(action, result, requestId, out);
-        return Response.of(200, wire.contentType(), out, Map.of(SqsExchange.REQUEST_ID, requestId));
+        return Response.of(
+                200, wire.contentType(), out, Map.of(SqsExchange.REQUEST_ID, requestId, "Cache-Control", "no-store"));
     }
 }

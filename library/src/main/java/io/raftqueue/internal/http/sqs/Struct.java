@@ -1,6 +1,5 @@
 package io.raftqueue.internal.http.sqs;
 
-import io.raftqueue.internal.http.Uri;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +43,20 @@ record Struct(Map<Field, Object> values) {
     }
 
     static SqsException missing(Field field) {
-        return SqsError.MISSING_PARAMETER.exception("the request must contain the parameter " + field.jsonName);
+        return SqsError.MISSING_PARAMETER.exception(mustContain(field.jsonName));
+    }
+
+    static String mustContain(String parameter) {
+        return "The request must contain the parameter " + parameter + ".";
+    }
+
+    static SqsException invalid(Field field, String value, String reason) {
+        return invalid(SqsError.INVALID_PARAMETER_VALUE, field.jsonName, value, reason);
+    }
+
+    private static SqsException invalid(SqsError error, String name, String value, String reason) {
+        return error.exception(
+                "Value " + Text.excerpt(value) + " for parameter " + name + " is invalid. Reason: " + reason);
     }
 
     /** Returns a whole number within these bounds, or the default if the field is absent. */
@@ -58,8 +70,8 @@ record Struct(Map<Field, Object> values) {
         boolean digits = !text.isEmpty() && text.length() <= MAX_DIGITS && Text.isDigits(text);
         int value = digits ? Integer.parseInt(text) : -1;
         if (value < min || value > max) {
-            throw error.exception(
-                    name + " is " + Uri.abbreviate(text) + ": it must be a whole number from " + min + " to " + max);
+            String range = min == 0 ? ">= 0 and <= " + max : "between " + min + " and " + max;
+            throw invalid(error, name, text, "Must be " + range + ", if provided.");
         }
         return value;
     }

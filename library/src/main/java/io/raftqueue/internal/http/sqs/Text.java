@@ -2,7 +2,16 @@ package io.raftqueue.internal.http.sqs;
 
 /** The character classes of SQS. */
 final class Text {
+    private static final int MAX_EXCERPT_LENGTH = 256;
+
     private Text() {}
+
+    /** Returns a value for an error message in the wording of SQS, which does not quote it. */
+    static String excerpt(String value) {
+        return value.codePointCount(0, value.length()) <= MAX_EXCERPT_LENGTH
+                ? value
+                : value.substring(0, value.offsetByCodePoints(0, MAX_EXCERPT_LENGTH)) + "…";
+    }
 
     /** Whether XML 1.0 can represent the code point. SQS allows no others in messages, in either wire format. */
     static boolean isXml(int c) {

@@ -1,5 +1,6 @@
 package io.raftqueue.internal.http.sqs;
 
+import io.raftqueue.internal.http.Response;
 import io.raftqueue.internal.http.ResponseBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -11,6 +12,14 @@ enum XmlWriter implements WireFormat {
 
     private static final String DECLARATION = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>";
     private static final String NAMESPACE = " xmlns=\"http://queue.amazonaws.com/doc/2012-11-05/\"";
+    private static final String STS_NAMESPACE = " xmlns=\"https://sts.amazonaws.com/doc/2011-06-15/\"";
+
+    /** Returns the response of SQS to a GET of a queue URL that names no action. */
+    static Response unknownOperation() {
+        var out = new ResponseBuffer(bytes -> {});
+        out.write("<UnknownOperationException/>");
+        return Response.of(404, INSTANCE.contentType(), out, Map.of());
+    }
 
     @Override
     public String contentType() {
@@ -18,9 +27,17 @@ enum XmlWriter implements WireFormat {
     }
 
     @Override
+    public String noSuchQueue() {
+        return "The specified queue does not exist for this wsdl version.";
+    }
+
+    @Override
     public void writeResult(Action action, Struct result, String requestId, ResponseBuffer out) {
-        out.write(DECLARATION + "<" + action.wireName + "Response" + NAMESPACE + ">");
-        if (action.hasResult()) {
+        String namespace = action == Action.GET_CALLER_IDENTITY ? STS_NAMESPACE : NAMESPACE;
+        out.write(DECLARATION + "<" + action.wireName + "Response" + namespace + ">");
+        if (action.hasResult() && result.values().isEmpty()) {
+            out.write("<" + action.wireName + "Result/>");
+        } else if (action.hasResult()) {
             element(action.wireName + "Result", result, action, out);
         }
         out.write("<ResponseMetadata><RequestId>" + requestId + "</RequestId></ResponseMetadata></" + action.wireName

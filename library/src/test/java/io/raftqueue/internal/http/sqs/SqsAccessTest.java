@@ -19,15 +19,21 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.SdkHttpMethod;
@@ -87,7 +93,18 @@ class SqsAccessTest {
 
     /** Returns the headers of a request as the SDK signs it. */
     private static List<String> signed(String client, String path, String body, Duration skew, String... headers) {
-        var request = SdkHttpRequest.builder().method(SdkHttpMethod.POST).uri(URI.create("http://" + address + path));
+        return signed("sqs", SdkHttpMethod.POST, client, path, body, skew, headers);
+    }
+
+    private static List<String> signed(
+            String service,
+            SdkHttpMethod method,
+            String client,
+            String path,
+            String body,
+            Duration skew,
+            String... headers) {
+        var request = SdkHttpRequest.builder().method(method).uri(URI.create("http://" + address + path));
         for (String header : headers) {
             String[] parts = header.split(": ", 2);
             request.appendHeader(parts[0], parts[1]);
@@ -98,7 +115,7 @@ class SqsAccessTest {
                                 AwsCredentialsIdentity.create(AccessKey.of(TOKENS.get(client)), TOKENS.get(client)))
                         .request(request.build())
                         .payload(ContentStreamProvider.fromUtf8String(body))
-                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "sqs")
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, service)
                         .putProperty(AwsV4HttpSigner.REGION_NAME, "anywhere")
                         .putProperty(HttpSigner.SIGNING_CLOCK, Clock.offset(Clock.systemUTC(), skew)))
                 .request()
@@ -151,7 +168,7 @@ class SqsAccessTest {
     }
 
     @Test
-    void wrongCredentialsAreRefusedAndDoNotUseUpTheRate() {
+    void wrongCredentialsAreRefusedAndDoNotUseUpTheRate() throws IOException {
         String stranger = Token.create();
         assertFails("InvalidClientTokenId", client(AccessKey.of(stranger), stranger)::listQueues);
         SqsClient wrongSecret = client(AccessKey.of(TOKENS.get("slow")), stranger);
@@ -161,6 +178,68 @@ class SqsAccessTest {
         SqsClient slow = client("slow");
         slow.listQueues();
         assertFails("RequestThrottled", slow::listQueues);
+        // Celery exits if a receive gets a 403.
+        String form = "Action=ReceiveMessage&QueueUrl=q";
+        assertThat(RawHttp.once(
+                                address,
+                                "POST / HTTP/1.1",
+                                signed("slow", "/", form, Duration.ZERO, FORM),
+                                form.getBytes(UTF_8))
+                        .status())
+                .isEqualTo(503);
+    }
+
+    private static String get(String target, List<String> headers) throws IOException {
+        return RawHttp.once(address, "GET " + target + " HTTP/1.1", headers, new byte[0])
+                .text();
+    }
+
+    @Test
+    void signatureCoversMethodAndParametersInTheUrl() throws IOException {
+        create("by-get");
+        String target = "/000000000000/by-get?Action=SendMessage&MessageBody=a%20b";
+        List<String> headers = signed("sqs", SdkHttpMethod.GET, "admin", target, "", Duration.ZERO);
+
+        assertThat(get(target.replace("%20", "+"), headers)).contains("<MessageId>");
+        assertThat(get(target.replace("%20", "%2B"), headers)).contains("SignatureDoesNotMatch");
+        assertThat(post(target, headers, "")).contains("SignatureDoesNotMatch");
+        assertThat(get(target, List.of("Authorization: Bearer " + TOKENS.get("admin"))))
+                .contains("MissingAuthenticationToken");
+    }
+
+    /** The SDK for Java always adds X-Amz-Date, so this test signs by itself. */
+    @ParameterizedTest
+    @ValueSource(strings = {"EEE, dd MMM uuuu HH:mm:ss '-0000'", "uuuuMMdd'T'HHmmss'Z'"})
+    void dateHeaderMayGiveTheTime(String pattern) throws IOException {
+        ZonedDateTime now = ZonedDateTime.now(ZoneOffset.UTC);
+        String date = now.format(DateTimeFormatter.ofPattern(pattern, Locale.ENGLISH));
+        String time = now.format(DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT));
+        String scope = time.substring(0, 8) + "/r/sqs/aws4_request";
+        String form = "Action=ListQueues";
+        String canonical =
+                "POST\n/\n\ndate:" + date + "\nhost:h\n\ndate;host\n" + Digests.sha256Hex(form.getBytes(UTF_8));
+        byte[] key = ("AWS4" + TOKENS.get("admin")).getBytes(UTF_8);
+        for (String part : scope.split("/", -1)) {
+            key = AccessKey.hmac(key, part);
+        }
+        byte[] signature = AccessKey.hmac(
+                key, String.join("\n", "AWS4-HMAC-SHA256", time, scope, Digests.sha256Hex(canonical.getBytes(UTF_8))));
+        String authorization = "Authorization: AWS4-HMAC-SHA256 Credential=" + AccessKey.of(TOKENS.get("admin")) + "/"
+                + scope + ", SignedHeaders=date;host, Signature=" + Digests.hex(signature);
+
+        assertThat(post("/", List.of("Host: h", "Date: " + date, FORM, authorization), form))
+                .contains("<ListQueuesResponse");
+    }
+
+    @Test
+    void signatureForStsOnlyIdentifiesTheCaller() throws IOException {
+        String identity = "Action=GetCallerIdentity&Version=2011-06-15";
+        String list = "Action=ListQueues";
+
+        assertThat(post("/", signed("sts", SdkHttpMethod.POST, "worker", "/", identity, Duration.ZERO, FORM), identity))
+                .contains("<Account>000000000000</Account>", "<Arn>arn:aws:iam::000000000000:user/worker</Arn>");
+        assertThat(post("/", signed("sts", SdkHttpMethod.POST, "admin", "/", list, Duration.ZERO, FORM), list))
+                .contains("SignatureDoesNotMatch");
     }
 
     @Test

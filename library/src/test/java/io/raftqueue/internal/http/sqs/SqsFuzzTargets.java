@@ -79,7 +79,7 @@ public final class SqsFuzzTargets {
         return target(
                 input -> {
                     var request = new Lines(new String(input, UTF_8).lines().toList());
-                    var signature = new SignatureV4(Instant.parse("2026-01-31T12:00:00Z"));
+                    var signature = new SignatureV4(Instant.parse("2026-01-31T12:00:00Z"), "POST");
                     if (signature.identify(request, list) == null || !signature.covers(request, request.body())) {
                         throw signature.error().exception("refused");
                     }
@@ -140,7 +140,7 @@ public final class SqsFuzzTargets {
     }
 
     private static FuzzTarget requests(Function<byte[], Struct> reader, String... seeds) {
-        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES);
+        var encoder = new MessageEncoder(emptyQueue(), MessageEncoder.MAX_BYTES, null);
         return target(
                 input -> {
                     Struct request = reader.apply(input);
@@ -181,7 +181,8 @@ public final class SqsFuzzTargets {
         Struct all = new Struct()
                 .with(Field.MESSAGE_ATTRIBUTE_NAMES, List.of("All"))
                 .with(Field.ATTRIBUTE_NAMES, List.of("All"));
-        Struct received = new MessageDecoder("q", false, () -> "r", all).decode(new Received(1, body, 1, 1, "receipt"));
+        Struct received =
+                new MessageDecoder(emptyQueue(), () -> "r", all).decode(new Received(1, body, 1, 1, "receipt"));
         check(
                 sent.checksums().required(Field.MD5_OF_MESSAGE_BODY).equals(received.text(Field.MD5_OF_BODY)),
                 "MD5 of the body");

@@ -176,7 +176,7 @@ class SqsSdkTest {
     }
 
     @Test
-    void visibilityCanBeShortenedAndOnlyTheLatestReceiptChangesIt() {
+    void visibilityCanBeShortenedUntilTheMessageIsDeleted() {
         String url = create(name, Map.of("VisibilityTimeout", "600"));
         send(url, "m");
         Message first = one(url);
@@ -184,9 +184,9 @@ class SqsSdkTest {
         changeVisibility(url, first, 0);
 
         assertThat(one(url).attributesAsStrings()).containsEntry("ApproximateReceiveCount", "2");
-        assertFails(INVALID, () -> changeVisibility(url, first, 0));
         delete(url, first);
-        assertThat(attributes(url)).containsEntry("ApproximateNumberOfMessagesNotVisible", "1");
+        assertFails(INVALID, () -> changeVisibility(url, first, 0));
+        assertThat(attributes(url)).containsEntry("ApproximateNumberOfMessagesNotVisible", "0");
         assertFails(
                 "ReceiptHandleIsInvalid",
                 () -> sqs.deleteMessage(r -> r.queueUrl(url).receiptHandle("nonsense")));
@@ -326,7 +326,7 @@ class SqsSdkTest {
     void unsupportedFeaturesAreRefusedByName() {
         String url = create(name, Map.of("Policy", ""));
 
-        Map.of("Policy", "{}", "RedriveAllowPolicy", "{}", "KmsMasterKeyId", "k", "SqsManagedSseEnabled", "true")
+        Map.of("Policy", "{}", "KmsMasterKeyId", "k", "SqsManagedSseEnabled", "true")
                 .forEach((attribute, value) -> assertThatThrownBy(() -> set(url, attribute, value))
                         .hasMessageContaining(attribute + " is not supported"));
         assertThatThrownBy(() -> sqs.startMessageMoveTask(r -> r.sourceArn("arn")))
@@ -443,11 +443,12 @@ class SqsSdkTest {
         assertFails(INVALID, () -> changeVisibility(url, deliveries.get(1), 30));
         delete(url, deliveries.get(3)); // a receipt of another queue changes nothing
         changeVisibility(last, deliveries.get(3), 0);
+        sqs.deleteQueue(r -> r.queueUrl(url));
         assertThat(one(last).messageId()).isEqualTo(id);
     }
 
     @Test
-    void deduplicationByGroupKeepsItsIdThroughARedrive() {
+    void fifoDeadLetterCanBeSentBackWithTheAttributesThatItHas() {
         String dead = create(name + "-dead.fifo", Map.of("FifoQueue", "true", "VisibilityTimeout", "600"));
         String url = create(
                 name + ".fifo",
@@ -468,9 +469,11 @@ class SqsSdkTest {
         assertThat(moved.messageId()).isEqualTo(first);
         assertThat(moved.attributesAsStrings())
                 .containsEntry("MessageGroupId", "a")
-                .containsEntry("MessageDeduplicationId", "same");
+                .containsEntry("MessageDeduplicationId", first);
         assertThat(send(url, "late", "a", "same").messageId()).isEqualTo(first);
         assertThat(send(url, "b", "b", "same").messageId()).isNotEqualTo(first);
         assertThat(one(url).body()).isEqualTo("b");
+        send(url, moved.body(), "a", moved.attributesAsStrings().get("MessageDeduplicationId"));
+        assertThat(one(url).body()).isEqualTo("a");
     }
 }

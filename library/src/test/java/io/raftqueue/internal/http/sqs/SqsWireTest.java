@@ -97,7 +97,7 @@ class SqsWireTest {
                 .isEqualTo(xpath(sent, "//SendMessageResult/MD5OfMessageAttributes"));
         assertThat(xpath(query("Action=ListQueueTags"), "concat(//Tag/Key, //Tag/Value)"))
                 .isEqualTo(text + text);
-        assertThat(xpath(query("Action=GetQueueUrl&QueueName=%00%3Ca%3E"), "/ErrorResponse/Error/Message"))
+        assertThat(xpath(query("Action=GetQueueAttributes&AttributeName.1=%00%3Ca%3E"), "/ErrorResponse/Error/Message"))
                 .contains("\ufffd<a>");
     }
 
@@ -245,9 +245,64 @@ class SqsWireTest {
         assertThat(post("/queues/" + name + "/messages", "Action=PurgeQueue", FORM)
                         .status())
                 .isEqualTo(201);
-        assertThat(RawHttp.once(cluster.address(1), "GET " + path + "?Action=PurgeQueue", null)
-                        .status())
-                .isEqualTo(404);
+        assertThat(get("/?a=b").text()).isEqualTo(get("/").text());
+    }
+
+    private static RawResponse get(String target, String... headers) throws IOException {
+        return RawHttp.once(cluster.address(1), "GET " + target + " HTTP/1.1", List.of(headers), new byte[0]);
+    }
+
+    @Test
+    void parametersMayBeInTheUrl() throws Exception {
+        assertThat(get(path + "?Action=ReceiveMessage").text()).contains("<ReceiveMessageResult/>");
+        get(path + "?Action=SendMessage&MessageBody=a+%C3%A9");
+        post(path + "?Action=SendMessage&MessageBody=b", "");
+        post(path + "?Action=SendMessage", "MessageBody=c", FORM);
+
+        RawResponse received = get("/?Action=ReceiveMessage&MaxNumberOfMessages=9&QueueUrl=" + name);
+
+        assertThat(xpath(received, "concat(//Message[1]/Body, //Message[2]/Body, //Message[3]/Body)"))
+                .isEqualTo("a ébc");
+        assertThat(received.head()).contains("Cache-Control: no-store");
+        assertThat(xpath(get(path + "?Action=ListQueues"), "//Code")).isEqualTo("InvalidAction");
+        assertThat(get(path).status()).isEqualTo(404);
+        assertThat(get(path).text()).contains("<UnknownOperationException");
+    }
+
+    /** A browser reports "none" also when another site has redirected an address that the user opened. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "Sec-Fetch-Site: cross-site",
+                "Sec-Fetch-Site: same-site",
+                "Sec-Fetch-Site: same-origin",
+                "Sec-Fetch-Site: none",
+                "Origin: https://other.example",
+                "User-Agent: Mozilla/5.0|Accept-Language: en"
+            })
+    void browserCannotChangeAQueueByGet(String headers) throws Exception {
+        for (String target : List.of(path + "?", "/?QueueUrl=" + name + "&")) {
+            RawResponse response = get(target + "Action=SendMessage&MessageBody=a", headers.split("\\|"));
+
+            assertThat(response.status()).isEqualTo(403);
+        }
+        assertThat(sent()).isZero();
+    }
+
+    /** Some libraries recognize an error only by its message. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "Action=Dance | The action Dance is not valid for this endpoint.",
+                "Action=SendMessage | The request must contain the parameter MessageBody.",
+                "Action=GetQueueAttributes&AttributeName.1=Colour | Unknown Attribute Colour.",
+                "Action=GetQueueUrl&QueueName=none | The specified queue does not exist for this wsdl version.",
+                "Action=DeleteMessage&ReceiptHandle=x | The input receipt handle \"x\" is not a valid receipt handle.",
+                "Action=ReceiveMessage&WaitTimeSeconds=21 | Value 21 for parameter WaitTimeSeconds is invalid. Reason: "
+            })
+    void commonErrorsHaveTheWordingOfSqs(String form, String message) throws Exception {
+        assertThat(xpath(query(form), "//Error/Message")).startsWith(message);
     }
 
     @Test
@@ -255,6 +310,8 @@ class SqsWireTest {
         String origin = "Origin: https://other.example";
 
         assertThat(post(path, "Action=SendMessage&MessageBody=a", FORM, origin).status())
+                .isEqualTo(403);
+        assertThat(post(path + "?Action=SendMessage&MessageBody=a", "", origin).status())
                 .isEqualTo(403);
         assertThat(json("SendMessage", "{\"MessageBody\":\"a\"}", origin).text())
                 .contains("#AccessDenied");

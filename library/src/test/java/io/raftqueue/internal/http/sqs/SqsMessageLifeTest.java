@@ -1,0 +1,278 @@
+package io.raftqueue.internal.http.sqs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.RaftNode;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.http.RawHttp;
+import io.raftqueue.internal.node.SingleNodeFixture;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of SQS messages as time passes, on a node whose cluster time the test controls. */
+class SqsMessageLifeTest {
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String INVALID = "com.amazonaws.sqs#InvalidParameterValue";
+
+    private static final class Server implements AutoCloseable {
+        final SingleNodeFixture fixture = new SingleNodeFixture();
+        final RaftNode node = fixture.node;
+        final HttpAdapter http =
+                HttpAdapter.builder(node).address("localhost:0").start();
+
+        /** @param body JSON with single quotes */
+        JsonNode call(String action, String queue, String body, String... headers) throws IOException {
+            var all = new ArrayList<>(List.of(headers));
+            all.add("X-Amz-Target: AmazonSQS." + action);
+            String request = "POST /000000000000/" + queue + " HTTP/1.1";
+            return JSON.readTree(RawHttp.once(
+                            http.address(),
+                            request,
+                            all,
+                            body.replace('\'', '"').getBytes(UTF_8))
+                    .body());
+        }
+
+        void create(String queue, String attributes) throws IOException {
+            JsonNode created =
+                    call("CreateQueue", queue, "{'QueueName':'" + queue + "','Attributes':{" + attributes + "}}");
+            assertThat(created.has("QueueUrl")).as("%s", created).isTrue();
+        }
+
+        String send(String queue, String more, String... headers) throws IOException {
+            return call("SendMessage", queue, "{'MessageBody':'m'" + more + "}", headers)
+                    .get("MessageId")
+                    .asText();
+        }
+
+        @Override
+        public void close() {
+            http.close();
+            fixture.close();
+        }
+    }
+
+    @AutoClose
+    private final Server sqs = new Server();
+
+    private JsonNode receive(String queue) throws IOException {
+        return sqs.call("ReceiveMessage", queue, "{'AttributeNames':['All']}").at("/Messages/0");
+    }
+
+    private JsonNode settle(String action, String queue, JsonNode message, String more) throws IOException {
+        return sqs.call(action, queue, "{'ReceiptHandle':" + message.get("ReceiptHandle") + more + "}");
+    }
+
+    private JsonNode delete(String queue, JsonNode message) throws IOException {
+        return settle("DeleteMessage", queue, message, "");
+    }
+
+    /** Receives a message, and lets its visibility timeout end. */
+    private JsonNode receiveAndTimeOut(String queue) throws IOException {
+        JsonNode message = receive(queue);
+        assertThat(settle("ChangeMessageVisibility", queue, message, ",'VisibilityTimeout':0"))
+                .isEmpty();
+        return message;
+    }
+
+    private String attribute(String queue, String name) throws IOException {
+        return sqs.call("GetQueueAttributes", queue, "{'AttributeNames':['" + name + "']}")
+                .at("/Attributes/" + name)
+                .asText();
+    }
+
+    private long stored(String queue) {
+        var stats = sqs.node.queueStats(queue);
+        return stats.depth() + stats.leased() + stats.delayed() + stats.dead();
+    }
+
+    private static String inGroup(String id) {
+        return ",'MessageGroupId':'g','MessageDeduplicationId':'" + id + "'";
+    }
+
+    @Test
+    void slowHandlerDeletesWithItsEarlierHandle() throws IOException {
+        sqs.create("q", "");
+        sqs.send("q", "");
+        JsonNode slow = receiveAndTimeOut("q");
+        JsonNode second = receive("q");
+
+        assertThat(delete("q", slow)).isEmpty();
+
+        assertThat(stored("q")).isZero();
+        assertThat(delete("q", second)).isEmpty();
+    }
+
+    @Test
+    void earlierHandleChangesTheVisibility() throws IOException {
+        sqs.create("q", "");
+        sqs.send("q", "");
+        JsonNode slow = receiveAndTimeOut("q");
+        receive("q");
+
+        assertThat(settle("ChangeMessageVisibility", "q", slow, ",'VisibilityTimeout':0"))
+                .isEmpty();
+
+        assertThat(attribute("q", "ApproximateNumberOfMessages")).isEqualTo("1");
+    }
+
+    @Test
+    void earlierHandleOfAFifoQueueIsRefused() throws IOException {
+        sqs.create("q.fifo", "'FifoQueue':'true'");
+        sqs.send("q.fifo", inGroup("1"));
+        JsonNode slow = receiveAndTimeOut("q.fifo");
+        JsonNode second = receive("q.fifo");
+
+        assertThat(delete("q.fifo", slow).path("__type").asText()).startsWith(INVALID);
+
+        assertThat(stored("q.fifo")).isEqualTo(1);
+        assertThat(List.of(delete("q.fifo", second), delete("q.fifo", second))).allMatch(JsonNode::isEmpty);
+    }
+
+    @Test
+    void longerRetentionSavesTheBacklog() throws IOException {
+        sqs.create("q", "'MessageRetentionPeriod':'60'");
+        RaftQueue<String> queue = sqs.node.queue("q", PayloadCodec.string());
+        sqs.send("q", "");
+        queue.send("own", SendOptions.none().timeToLive(Duration.ofSeconds(60)));
+        int grouped = 2_500; // more than one command extends
+        for (int sent = 0; sent < grouped; sent += 50) {
+            queue.sendAll(
+                    Collections.nCopies(50, "m"), payload -> SendOptions.none().group("g"));
+        }
+        sqs.send("q", "");
+
+        sqs.call("SetQueueAttributes", "q", "{'Attributes':{'MessageRetentionPeriod':'600'}}");
+
+        sqs.fixture.replica.advanceTime(Duration.ofSeconds(590));
+        assertThat(stored("q")).isEqualTo(grouped + 2);
+        sqs.fixture.replica.advanceTime(Duration.ofSeconds(20));
+        assertThat(receive("q").isMissingNode()).isTrue();
+    }
+
+    @Test
+    void twoClustersGiveDifferentMessageIds() throws IOException {
+        try (var other = new Server()) {
+            sqs.create("q", "");
+            other.create("q", "");
+
+            String id = sqs.send("q", "");
+
+            assertThat(other.send("q", "")).isNotEqualTo(id);
+            assertThat(receive("q").get("MessageId").asText()).isEqualTo(id);
+        }
+    }
+
+    @Test
+    void fifoBatchWithoutAGroupOrDeduplicationIdStoresNothing() throws IOException {
+        sqs.create("q.fifo", "'FifoQueue':'true'");
+
+        for (String half : List.of("'MessageGroupId':'g'", "'MessageDeduplicationId':'1'")) {
+            String entries =
+                    "{'Id':'a','MessageBody':'a'," + half + "},{'Id':'b','MessageBody':'b'" + inGroup("2") + "}";
+            assertThat(sqs.call("SendMessageBatch", "q.fifo", "{'Entries':[" + entries + "]}")
+                            .path("__type")
+                            .asText())
+                    .startsWith(INVALID);
+        }
+
+        assertThat(stored("q.fifo")).isZero();
+    }
+
+    @Test
+    void purgeForgetsDeduplicationIds() throws IOException {
+        sqs.create("q.fifo", "'FifoQueue':'true'");
+        sqs.send("q.fifo", inGroup("1"));
+
+        sqs.call("PurgeQueue", "q.fifo", "{}");
+        sqs.send("q.fifo", inGroup("1"));
+
+        assertThat(stored("q.fifo")).isEqualTo(1);
+    }
+
+    @Test
+    void deadLetterThatStaysInItsQueueCountsAsNotVisible() throws IOException {
+        sqs.node.queue("q", PayloadCodec.string()).configure(settings -> settings.maxDeliveries(1));
+        sqs.send("q", "");
+
+        receiveAndTimeOut("q");
+
+        assertThat(sqs.node.queueStats("q").dead()).isEqualTo(1);
+        assertThat(attribute("q", "ApproximateNumberOfMessagesNotVisible")).isEqualTo("1");
+    }
+
+    /** A load balancer gives each attempt another trace ID. */
+    @Test
+    void traceIdOfTheRequestIsKeptAndDoesNotMakeARetryNew() throws IOException {
+        sqs.create("q", "");
+        String invocation = "amz-sdk-invocation-id: i";
+        String own = ",'MessageSystemAttributes':{'AWSTraceHeader':{'DataType':'String','StringValue':'Root=own'}}";
+
+        sqs.send("q", "", invocation, "X-Amzn-Trace-Id: Root=first");
+        sqs.send("q", "", invocation, "X-Amzn-Trace-Id: Root=second");
+        sqs.send("q", own, "X-Amzn-Trace-Id: Root=third");
+
+        assertThat(List.of(receive("q"), receive("q"), receive("q")))
+                .extracting(message -> message.at("/Attributes/AWSTraceHeader").asText())
+                .containsExactly("Root=first", "Root=own", "");
+    }
+
+    @Test
+    void attributeNamesMayHaveLettersOfAnyScript() throws IOException {
+        sqs.create("q", "");
+        String attributes = ",'MessageAttributes':{'größe.1':{'DataType':'Number','StringValue':'1'}}";
+
+        sqs.send("q", attributes);
+
+        assertThat(sqs.call("ReceiveMessage", "q", "{'MessageAttributeNames':['All']}")
+                        .at("/Messages/0/MessageAttributes/größe.1/DataType")
+                        .asText())
+                .isEqualTo("Number");
+        assertThat(sqs.call("SendMessage", "q", "{'MessageBody':'m'" + attributes.replace('ß', '§') + "}")
+                        .path("__type")
+                        .asText())
+                .startsWith(INVALID);
+    }
+
+    @Test
+    void redriveAllowPolicyReadsBackAndLimitsTheSources() throws IOException {
+        var sources = new ArrayList<String>();
+        for (int i = 0; i < 10; i++) {
+            sources.add("arn:aws:sqs:ap-southeast-2:000000000000:" + i + "q".repeat(127));
+        }
+        String allowed = Identifiers.queueName(sources.get(9));
+        String byQueue = JSON.writeValueAsString(Map.of("redrivePermission", "byQueue", "sourceQueueArns", sources));
+        String redrive = "'RedrivePolicy':" + JSON.writeValueAsString("{\"deadLetterTargetArn\":\"arn:dead\"}");
+        sqs.create("dead", "'RedriveAllowPolicy':" + JSON.writeValueAsString(byQueue));
+        sqs.create("other", "");
+        String set = "{'Attributes':{" + redrive + "}}";
+
+        assertThat(JSON.readTree(attribute("dead", "RedriveAllowPolicy"))).isEqualTo(JSON.readTree(byQueue));
+        sqs.create(allowed, redrive);
+        assertThat(sqs.call("SetQueueAttributes", "other", set).toString()).contains("RedriveAllowPolicy");
+
+        String denyAll = "{\"redrivePermission\":\"denyAll\"}";
+        sqs.call(
+                "SetQueueAttributes",
+                "dead",
+                "{'Attributes':{'RedriveAllowPolicy':" + JSON.writeValueAsString(denyAll) + "}}");
+        assertThat(attribute("dead", "RedriveAllowPolicy")).isEqualTo(denyAll);
+        assertThat(sqs.call("SetQueueAttributes", allowed, set).toString()).contains("RedriveAllowPolicy");
+
+        sqs.call("SetQueueAttributes", "dead", "{'Attributes':{'RedriveAllowPolicy':''}}");
+        assertThat(attribute("dead", "RedriveAllowPolicy")).isEmpty();
+        assertThat(sqs.call("SetQueueAttributes", "other", set)).isEmpty();
+    }
+}
