@@ -229,7 +229,9 @@ abstract class MySqlFamilyOutboxTest extends ServerOutboxTest {
 
     @Test
     void everyCharacterAndByteSurvivesAConnectionInLatin1() {
-        dataSource.setConnectionInitSql("SET NAMES latin1, sql_mode = ''");
+        // MariaDB's newer drivers close a connection whose client character set is changed.
+        String latin1 = driver == Product.MARIADB ? "character_set_connection = latin1" : "NAMES latin1";
+        dataSource.setConnectionInitSql("SET " + latin1 + ", sql_mode = ''");
         QueueTemplate queues = start();
         String text = "Zoë 東京 \ud83d\ude80 \\ ' \0";
         byte[] bytes = new byte[100_000];

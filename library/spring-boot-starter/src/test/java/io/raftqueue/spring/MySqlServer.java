@@ -64,6 +64,7 @@ final class MySqlServer implements AutoCloseable {
                 executable,
                 "--no-defaults",
                 "--datadir=" + directory.resolve("data"),
+                "--tmpdir=" + directory, // a starting MariaDB deletes the temporary tables that it finds there
                 "--skip-name-resolve",
                 "--innodb-flush-log-at-trx-commit=2")); // survives a kill, and needs no fsync
         if (ServerProcess.ROOT) {
