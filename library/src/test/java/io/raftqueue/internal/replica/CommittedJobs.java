@@ -161,12 +161,15 @@ final class CommittedJobs implements CommittedHistory.ApplyListener {
 
     private void onSent(SendingCommand.OutgoingMessage sending, Result.SendOutcome outcome) {
         Job job = new Job(outcome.id(), sending.message());
-        Job waiting = waiting(sending.message().name());
+        boolean keeps = sending.scheduling().onName() == Scheduling.OnName.KEEP;
+        Job holder = waiting(sending.message().name());
+        // A late ack could still remove a message whose lease has expired, so it does not stand in for this one.
+        Job waiting = keeps && holder != null && holder.entry != 0 ? null : holder;
         Long firstId = idByValue.putIfAbsent(job.value, job.id);
         if (firstId != null) {
             repeated++;
             require(firstId == job.id, "applied twice: a repeated send became " + firstId + " and " + job.id);
-        } else if (waiting != null && sending.scheduling().onName() == Scheduling.OnName.KEEP) {
+        } else if (waiting != null && keeps) {
             require(job.id == waiting.id, "name: " + job.id + " was stored while " + waiting.id + " was waiting");
         } else {
             remove(waiting, outcome.replacedId());
