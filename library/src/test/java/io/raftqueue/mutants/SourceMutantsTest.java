@@ -108,8 +108,11 @@ class SourceMutantsTest {
                 "node.WorkerResilienceTest#anAckFollowsTheSendsOfItsHandlerOnTheSameThread",
                 change("node/ReplicatedQueue", "node.workers.onCommand();", "")),
         CRASHES_DEAD_LETTER_PREFETCHED_MESSAGES(
-                "node.worker.PrefetchTest#aCrashLoopMakesNoDeadLettersOfPrefetchedMessages",
-                change("node/worker/WorkerMachine", "shed(now);", "prefetch.restart();")),
+                "node.worker.PrefetchTest#aCrashLoopMakesOneDeadLetter",
+                change(
+                        "node/worker/Suspects",
+                        "messages.get(i).expirations() > 0",
+                        "messages.get(i).expirations() < 0")),
         A_RETRY_IN_ANOTHER_TRACE_IS_REFUSED(
                 "node.TracesTest#aRetryWithAKeyMayHaveAnotherTrace",
                 change(

@@ -9,6 +9,7 @@ import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.node.worker.LeasedDelivery;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -126,6 +127,14 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     @Override
     public int deliveryCount() {
         return lease.deliveryCount();
+    }
+
+    @Override
+    public int expirations() {
+        // An older cluster does not say how the earlier deliveries ended.
+        return lease.expirations() == Result.Leased.NOT_REPORTED
+                ? Math.min(1, deliveryCount() - 1)
+                : lease.expirations();
     }
 
     @Override

@@ -470,12 +470,12 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
     }
 
     CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos) {
-        return fetchAsync(view.workerMode, max, waitNanos, Runnable::run, leases::deliveries);
+        return fetchAsync(view.workerMode.asWorker(), max, waitNanos, Runnable::run, leases::deliveries);
     }
 
     CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos) {
         var caller = new Caller<>(handle.lifecycle, max, MAX_TIMEOUT.toNanos(), Runnable::run, leases::deliveries);
-        return enter(view.workerMode, caller, waitNanos);
+        return enter(view.workerMode.asWorker(), caller, waitNanos);
     }
 
     @Override

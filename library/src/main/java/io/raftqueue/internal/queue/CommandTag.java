@@ -52,7 +52,8 @@ enum CommandTag {
     MOVE_DEAD_LETTERS(35, 7, MoveDeadLetters::read),
     SHORTEN_DELAYS(36, 8, ShortenDelays::read),
     SETTLE_ANY_DELIVERY(37, 8, DeliveryCommand.SettleAnyDelivery::read),
-    EXTEND_EXPIRY(38, 8, ExtendExpiry::read);
+    EXTEND_EXPIRY(38, 8, ExtendExpiry::read),
+    LEASE_WITH_ORDER(39, 8, DeliveryCommand.Lease::readWithOrder);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -70,6 +70,8 @@ public sealed interface DeliveryCommand extends Command {
      * @param consumer the name that operators see as the holder of the messages, or null
      * @param multiRun whether the result may be {@link Result.Runs}; otherwise it ends at the first gap in the ids
      * @param epochMillis the sender's wall clock, to record and report the messages' first delivery; 0 for neither
+     * @param forWorker whether the result reports {@linkplain Result.Leased#expirations expired leases}. A worker keeps
+     *     suspects apart itself, so it also gets redeliveries with different counts together
      */
     record Lease(
             String queue,
@@ -79,10 +81,23 @@ public sealed interface DeliveryCommand extends Command {
             long secret,
             @Nullable String consumer,
             boolean multiRun,
-            long epochMillis)
+            long epochMillis,
+            boolean forWorker)
             implements DeliveryCommand {
         /** A lease that expires in the same step. The delivery counts, and can be settled until the next one. */
         public static final long INSTANT = -1;
+
+        public Lease(
+                String queue,
+                int max,
+                long maxBytes,
+                long leaseMillis,
+                long secret,
+                @Nullable String consumer,
+                boolean multiRun,
+                long epochMillis) {
+            this(queue, max, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis, false);
+        }
 
         public Lease(String queue, int max, long maxBytes, long leaseMillis, long secret, @Nullable String consumer) {
             this(queue, max, maxBytes, leaseMillis, secret, consumer, false, 0);
@@ -113,17 +128,39 @@ public sealed interface DeliveryCommand extends Command {
             return leaseMillis == INSTANT;
         }
 
+        public Lease withMax(int messages) {
+            return new Lease(
+                    queue, messages, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis, forWorker);
+        }
+
+        /** Returns this lease without the options of level 8, unless members of the given level know them. */
+        public Lease supportedAt(int level) {
+            return level >= CommandCodec.LEVEL_8
+                    ? this
+                    : new Lease(queue, max, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis);
+        }
+
+        private boolean hasLevel8Options() {
+            return forWorker;
+        }
+
         private boolean hasOptions() {
-            return consumer != null || multiRun || epochMillis > 0 || leaseMillis == INSTANT;
+            return hasLevel8Options() || consumer != null || multiRun || epochMillis > 0 || leaseMillis == INSTANT;
         }
 
         @Override
         public CommandTag tag() {
+            if (hasLevel8Options()) {
+                return CommandTag.LEASE_WITH_ORDER;
+            }
             return hasOptions() ? CommandTag.LEASE_WITH_OPTIONS : CommandTag.LEASE;
         }
 
         @Override
         public void writeNumbers(LongConsumer out) {
+            if (hasLevel8Options()) {
+                out.accept(forWorker ? 1 : 0);
+            }
             out.accept(max);
             out.accept(maxBytes);
             out.accept(hasOptions() ? leaseMillis + 1 : leaseMillis);
@@ -151,6 +188,14 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         static Lease readWithOptions(String queue, WireReader in, Bodies bodies) {
+            return readWithOptions(queue, in, false);
+        }
+
+        static Lease readWithOrder(String queue, WireReader in, Bodies bodies) {
+            return readWithOptions(queue, in, in.getFlag());
+        }
+
+        private static Lease readWithOptions(String queue, WireReader in, boolean forWorker) {
             int max = in.getSmallNumber("messages to lease");
             long maxBytes = in.getNumber("bytes to lease");
             long leaseMillis = in.getNumber("lease") - 1;
@@ -159,7 +204,15 @@ public sealed interface DeliveryCommand extends Command {
             long epochMillis = in.getNumber("time of a lease");
             String name = in.getString(ConsumerName.MAX_LENGTH, "name of a consumer");
             return new Lease(
-                    queue, max, maxBytes, leaseMillis, secret, name.isEmpty() ? null : name, multiRun, epochMillis);
+                    queue,
+                    max,
+                    maxBytes,
+                    leaseMillis,
+                    secret,
+                    name.isEmpty() ? null : name,
+                    multiRun,
+                    epochMillis,
+                    forWorker);
         }
 
         @Override

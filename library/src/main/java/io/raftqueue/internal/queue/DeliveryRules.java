@@ -96,7 +96,7 @@ final class DeliveryRules {
     /** Handles a message whose lease, delay or TTL is over. */
     private void endLeaseOrDelay(QueueData queue, TrackedMessage message) {
         boolean leased = message.state == StoredState.LEASED;
-        countFailure(queue, message);
+        countExpiry(queue, message);
         if (message.purged) {
             purge(queue, message);
         } else if (leased && exceededMaxDeliveries(queue, message)) {
@@ -161,7 +161,7 @@ final class DeliveryRules {
 
     Result take(QueueData queue, Command.Take take, BatchContext batch) {
         List<Result> parts = new ArrayList<>(1);
-        fetch(queue, take.max(), take.maxBytes(), take.multiRun(), run -> parts.add(queue.take(run, batch)));
+        fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, run -> parts.add(queue.take(run, batch)));
         return parts.isEmpty() ? queue.emptyTake() : Result.Runs.of(parts);
     }
 
@@ -170,9 +170,10 @@ final class DeliveryRules {
         int max = Math.min(lease.max(), freeLeases(queue));
         List<Result> parts = new ArrayList<>(1);
         List<TrackedMessage> ending = new ArrayList<>();
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), run -> {
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.forWorker(), run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
-            parts.add(leased(queue, messages, index, millis, lease.epochMillis() > 0));
+            Result.Leased part = leased(queue, messages, index, millis, lease.epochMillis() > 0);
+            parts.add(lease.forWorker() ? part.withExpirations(messages.get(0).expirations) : part);
             if (millis == 0) {
                 ending.addAll(messages);
             }
@@ -187,7 +188,7 @@ final class DeliveryRules {
      */
     private void endInstantLease(QueueData queue, TrackedMessage message) {
         if (hasDeadLetterQueue(queue)) {
-            countFailure(queue, message);
+            countExpiry(queue, message);
             makeReady(queue, message);
         } else {
             endLeaseOrDelay(queue, message);
@@ -201,8 +202,16 @@ final class DeliveryRules {
     /**
      * Passes runs from the head to {@code remove}, within the limits of the command and the queue. All have the same
      * delivery count, so that a message that has failed before does not share a batch with new ones.
+     *
+     * @param mixesRedeliveries whether the counts of messages that have failed before may differ
      */
-    private void fetch(QueueData queue, int max, long maxBytes, boolean multiRun, Consumer<HeadRun> remove) {
+    private void fetch(
+            QueueData queue,
+            int max,
+            long maxBytes,
+            boolean multiRun,
+            boolean mixesRedeliveries,
+            Consumer<HeadRun> remove) {
         TokenBucket rateLimit = queue.rateLimit();
         int messagesLeft = max;
         if (rateLimit != null) {
@@ -213,7 +222,9 @@ final class DeliveryRules {
         int deliveries = 0;
         for (int runs = 0; mayDeliver(queue) && messagesLeft > 0; runs++) {
             HeadRun run = queue.headRun(messagesLeft, bytesLeft, time);
-            boolean follows = run.deliveries() == deliveries && (maxBytes == 0 || run.maxBytes() <= bytesLeft);
+            boolean alike =
+                    run.deliveries() == deliveries || (mixesRedeliveries && run.deliveries() > 0 && deliveries > 0);
+            boolean follows = alike && (maxBytes == 0 || run.maxBytes() <= bytesLeft);
             if (run.count() == 0 || (runs > 0 && !follows)) {
                 return;
             }
@@ -296,14 +307,17 @@ final class DeliveryRules {
                 break;
             }
         }
-        return leased(queue, run, leased.entry(), leased.leaseMillis(), leased.firstDeliveredAtMillis() > 0);
+        Result.Leased open =
+                leased(queue, run, leased.entry(), leased.leaseMillis(), leased.firstDeliveredAtMillis() > 0);
+        return run.isEmpty() ? open : open.withExpirations(leased.expirations());
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {
         if (message.entry > 0) {
             message.redelivered = true;
-            queue.counters.redelivered++;
+            queue.counters.redelivered += message.released ? 0 : 1;
         }
+        message.released = false;
         message.deliveries++;
         message.entry = index;
         message.fenced = false;
@@ -370,6 +384,7 @@ final class DeliveryRules {
             }
             if (nack.nackType() != NackType.RELEASE) {
                 countFailure(queue, message);
+                message.expirations = 0;
             }
             // Allowed even after the lease has expired, until the message is redelivered.
             endDelivery(queue, message, nack, slot);
@@ -389,7 +404,7 @@ final class DeliveryRules {
         if (nack.nackType() == NackType.REJECT) {
             deadLetter(queue, message, StoredState.REJECTED);
         } else if (nack.nackType() == NackType.RELEASE) {
-            message.deliveries--;
+            uncount(message);
             makeReady(queue, message);
         } else if (exceededMaxDeliveries(queue, message)) {
             deadLetter(queue, message, StoredState.FAILED);
@@ -468,6 +483,7 @@ final class DeliveryRules {
             queue.lastRequeueEntry = index;
         }
         message.deliveries = 0;
+        message.expirations = 0;
         queue.bodies.releaseError(message, runs);
         long defaultTtl = message.expires == 0 ? 0 : queue.setting(Setting.TIME_TO_LIVE);
         long ttl = message.timeToLive >= 0 ? message.timeToLive : defaultTtl;
@@ -482,8 +498,7 @@ final class DeliveryRules {
         }
         if (message.state == StoredState.LEASED) {
             // Without the fence, the worker's next extension would renew the lease.
-            message.fence();
-            message.deliveries--;
+            uncount(message);
         }
         if (message.purged) {
             purge(queue, message);
@@ -576,6 +591,23 @@ final class DeliveryRules {
         if (rules.recordsFailures() && message.state == StoredState.LEASED) {
             queue.counters.failed++;
         }
+    }
+
+    private void countExpiry(QueueData queue, TrackedMessage message) {
+        countFailure(queue, message);
+        if (rules.recordsEndings() && message.state == StoredState.LEASED) {
+            // An expired lease that is extended can expire again.
+            message.expirations =
+                    Math.min(message.expirations + 1, Math.min(message.deliveries, TrackedMessage.MAX_EXPIRATIONS));
+        }
+    }
+
+    /** Takes back the latest delivery. */
+    private void uncount(TrackedMessage message) {
+        message.fence();
+        message.deliveries--;
+        message.released = rules.recordsEndings();
+        message.expirations = Math.max(0, Math.min(message.expirations, message.deliveries));
     }
 
     private long diedAt() {

@@ -69,6 +69,8 @@ final class MessageTable {
     private static final int NAMED = 1 << 11;
     private static final int LOST_NAME = 1 << 12;
     private static final int PURGED = 1 << 13;
+    private static final int RELEASED = 1 << 14;
+    private static final int EXPIRATIONS_SHIFT = 15;
 
     private static final Summary TAGS = Summary.union(0, FLAGS, MessageTable::tags);
     private static final Summary DUE = Summary.minimum(1, DUE_AT);
@@ -249,7 +251,9 @@ final class MessageTable {
                 | (message.priority << PRIORITY_SHIFT)
                 | (name != null ? NAMED : 0)
                 | (message.lostName ? LOST_NAME : 0)
-                | (message.purged ? PURGED : 0);
+                | (message.purged ? PURGED : 0)
+                | (message.released ? RELEASED : 0)
+                | (message.expirations << EXPIRATIONS_SHIFT);
         row[BYTES] = message.bytes;
         row[SENT_AT] = message.sentAtMillis;
         row[BODY_QUEUE] = message.bodyQueue;
@@ -289,6 +293,8 @@ final class MessageTable {
         message.name = (flags & NAMED) == 0 ? null : new UUID(row.get(NAME_HIGH), row.get(NAME_LOW));
         message.lostName = (flags & LOST_NAME) != 0;
         message.purged = (flags & PURGED) != 0;
+        message.released = (flags & RELEASED) != 0;
+        message.expirations = (flags >>> EXPIRATIONS_SHIFT) & TrackedMessage.MAX_EXPIRATIONS;
         boolean ready = message.state == StoredState.READY;
         long until = row.get(UNTIL);
         message.until = ready || until != 0 ? until : row.get(DUE_AT);

@@ -51,6 +51,7 @@ public sealed interface Result {
      * @param entry identifies these deliveries: see {@link DeliveryCommand.Delivery}
      * @param leaseMillis the lease duration, measured from the time of that entry
      * @param firstDeliveredAtMillis see {@link DeliveryCommand.Lease#epochMillis}; 0 if the command had none
+     * @param expirations how many leases of each message had expired in a row, or {@link #NOT_REPORTED}
      */
     record Leased(
             long queueUid,
@@ -61,8 +62,35 @@ public sealed interface Result {
             int deliveryCount,
             long entry,
             long leaseMillis,
-            long firstDeliveredAtMillis)
+            long firstDeliveredAtMillis,
+            int expirations)
             implements Result {
+        /** The lease was not {@linkplain DeliveryCommand.Lease#forWorker for a worker}. */
+        public static final int NOT_REPORTED = -1;
+
+        public Leased(
+                long queueUid,
+                long firstId,
+                int count,
+                long bodyQueue,
+                long firstBody,
+                int deliveryCount,
+                long entry,
+                long leaseMillis,
+                long firstDeliveredAtMillis) {
+            this(
+                    queueUid,
+                    firstId,
+                    count,
+                    bodyQueue,
+                    firstBody,
+                    deliveryCount,
+                    entry,
+                    leaseMillis,
+                    firstDeliveredAtMillis,
+                    NOT_REPORTED);
+        }
+
         public Leased(
                 long queueUid,
                 long firstId,
@@ -73,6 +101,49 @@ public sealed interface Result {
                 long entry,
                 long leaseMillis) {
             this(queueUid, firstId, count, bodyQueue, firstBody, deliveryCount, entry, leaseMillis, 0);
+        }
+
+        /** Returns the same lease for {@code length} messages, starting {@code offset} after the first. */
+        public Leased slice(long offset, int length) {
+            return new Leased(
+                    queueUid,
+                    firstId + offset,
+                    length,
+                    bodyQueue,
+                    firstBody + offset,
+                    deliveryCount,
+                    entry,
+                    leaseMillis,
+                    firstDeliveredAtMillis,
+                    expirations);
+        }
+
+        public Leased withQueueUid(long uid) {
+            return new Leased(
+                    uid,
+                    firstId,
+                    count,
+                    bodyQueue,
+                    firstBody,
+                    deliveryCount,
+                    entry,
+                    leaseMillis,
+                    firstDeliveredAtMillis,
+                    expirations);
+        }
+
+        Leased withExpirations(int reported) {
+            return new Leased(
+                    queueUid,
+                    firstId,
+                    count,
+                    bodyQueue,
+                    firstBody,
+                    deliveryCount,
+                    entry,
+                    leaseMillis,
+                    firstDeliveredAtMillis,
+                    reported);
         }
     }
 

@@ -91,7 +91,8 @@ public final class ResultCodec {
             .add(
                     Result.Progress.class,
                     (progress, out) -> out.putVarint(progress.nextId()).putFlag(progress.finished()),
-                    in -> new Result.Progress(in.getNumber("id"), in.getFlag()));
+                    in -> new Result.Progress(in.getNumber("id"), in.getFlag()))
+            .add(Result.Leased.class, ResultCodec::writeLeasedWithOrder, ResultCodec::readLeasedWithOrder);
 
     /** The tag of a {@link Result.Taken} whose messages were returned earlier. */
     private static final int TAKEN_AGAIN = 7;
@@ -103,6 +104,9 @@ public final class ResultCodec {
     private static final int LEASED_WITH_TIME = 15;
 
     private static final int RUNS = 16;
+
+    /** The tag of a {@link Result.Leased} with what only leases of level 8 report. */
+    private static final int LEASED_WITH_ORDER = 20;
 
     private static final List<Result.SendOutcome.Kind> OUTCOME_KINDS = List.of(Result.SendOutcome.Kind.values());
 
@@ -157,6 +161,8 @@ public final class ResultCodec {
     private static int tag(Result result) {
         if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return REFUSED_MESSAGE;
+        } else if (result instanceof Result.Leased leased && leased.expirations() != Result.Leased.NOT_REPORTED) {
+            return LEASED_WITH_ORDER;
         } else if (result instanceof Result.Leased leased && leased.firstDeliveredAtMillis() > 0) {
             return LEASED_WITH_TIME;
         }
@@ -204,6 +210,15 @@ public final class ResultCodec {
                 in.getNumber("entry of a delivery"),
                 in.getVarint(0, Setting.LEASE.max(), "lease"),
                 firstDeliveredAtMillis);
+    }
+
+    private static void writeLeasedWithOrder(Result.Leased leased, WireWriter out) {
+        writeLeased(leased, out.putVarint(leased.expirations() + 1).putVarint(leased.firstDeliveredAtMillis()));
+    }
+
+    private static Result.Leased readLeasedWithOrder(WireReader in) {
+        int expirations = (int) in.getVarint(0, TrackedMessage.MAX_EXPIRATIONS + 1, "number of expired leases") - 1;
+        return readLeased(in, in.getNumber("time of the first delivery")).withExpirations(expirations);
     }
 
     private static void writeRuns(Result.Runs runs, WireWriter out) {

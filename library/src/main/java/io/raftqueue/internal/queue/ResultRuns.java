@@ -35,20 +35,9 @@ final class ResultRuns extends AbstractList<Result> implements RandomAccess {
                     : new Result.Taken(taken.queueUid(), id, taken.count(), taken.bodyQueue(), body);
         } else if (result instanceof Result.Leased leased) {
             long distance = (long) leased.count() * offset;
-            long id = leased.firstId() + distance;
-            long body = leased.firstBody() + distance;
-            return id < 0 || body < 0
+            return leased.firstId() + distance < 0 || leased.firstBody() + distance < 0
                     ? null
-                    : new Result.Leased(
-                            leased.queueUid(),
-                            id,
-                            leased.count(),
-                            leased.bodyQueue(),
-                            body,
-                            leased.deliveryCount(),
-                            leased.entry(),
-                            leased.leaseMillis(),
-                            leased.firstDeliveredAtMillis());
+                    : leased.slice(distance, leased.count());
         }
         return result;
     }

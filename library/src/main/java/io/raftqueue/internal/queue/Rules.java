@@ -31,6 +31,7 @@ package io.raftqueue.internal.queue;
  * @param carriesRateCredit whether a change of the rate limit keeps the part of a token that has accrued
  * @param recordsRequeues whether a queue records the entry of its last requeue
  * @param purgesFifoKeys whether the purge of an SQS FIFO queue removes its idempotency keys
+ * @param recordsEndings whether a message records that its leases expired, or that its last delivery was released
  * @param limits identical at all levels, except for the expirations
  */
 record Rules(
@@ -54,6 +55,7 @@ record Rules(
         boolean carriesRateCredit,
         boolean recordsRequeues,
         boolean purgesFifoKeys,
+        boolean recordsEndings,
         Limits limits) {
     /**
      * Bounds on the work per entry and on retained records. Exceeding them must not be observable to callers. A test
@@ -99,6 +101,7 @@ record Rules(
                 level7,
                 level7,
                 level7,
+                level8,
                 level8,
                 level8,
                 level8,

@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
  * short-lived copy of a row of {@link TrackedMessages}.
  */
 final class TrackedMessage {
+    /** Where {@link #expirations} stops counting. It is also the mask of their bits. */
+    static final int MAX_EXPIRATIONS = 7;
+
     final long id;
 
     /** These change only when a dead letter is edited. */
@@ -50,6 +53,12 @@ final class TrackedMessage {
 
     /** Whether the message was delivered more than once. */
     boolean redelivered;
+
+    /** How many of its counted deliveries in a row ended because the lease expired. */
+    int expirations;
+
+    /** Whether the latest delivery was released, so that the next one is no redelivery. */
+    boolean released;
 
     /** The member that last leased the message. */
     @Nullable

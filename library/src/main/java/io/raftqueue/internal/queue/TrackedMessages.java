@@ -146,7 +146,7 @@ final class TrackedMessages {
     }
 
     /**
-     * Returns the run of available messages with consecutive ids and bodies, and equal priorities and delivery counts.
+     * Returns the run of available messages with consecutive ids and bodies, and equal priorities and histories.
      *
      * @param head the result of {@link #firstReady}
      */
@@ -160,6 +160,7 @@ final class TrackedMessages {
                     && next.bodyQueue == head.bodyQueue
                     && next.body == head.body + run.size()
                     && next.deliveries == head.deliveries
+                    && next.expirations == head.expirations
                     && next.firstDeliveredAtMillis == head.firstDeliveredAtMillis;
             bytes[0] += next.bytes;
             boolean overLimit = maxBytes > 0 && bytes[0] > maxBytes && !run.isEmpty();

@@ -37,6 +37,10 @@ final class TrackedMessagesCodec {
     private static final int LOST_NAME = 1 << 16;
     private static final int FIRST_DELIVERY = 1 << 17;
 
+    // From level 8 on.
+    private static final int RELEASED = 1 << 18;
+    private static final int EXPIRATIONS = 1 << 19;
+
     private TrackedMessagesCodec() {}
 
     /** @param tables with no id in common */
@@ -87,7 +91,9 @@ final class TrackedMessagesCodec {
                     | (message.priority > 0 ? PRIORITY : 0)
                     | (message.name != null ? NAMED : 0)
                     | (message.lostName ? LOST_NAME : 0)
-                    | (message.firstDeliveredAtMillis > 0 ? FIRST_DELIVERY : 0));
+                    | (message.firstDeliveredAtMillis > 0 ? FIRST_DELIVERY : 0)
+                    | (message.released ? RELEASED : 0)
+                    | (message.expirations > 0 ? EXPIRATIONS : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
             }
@@ -118,6 +124,9 @@ final class TrackedMessagesCodec {
                 out.putVarint(Collections.binarySearch(numberedConsumers, message.consumer));
             }
             writeScheduling(message, out);
+            if (message.expirations > 0) {
+                out.putByte(message.expirations);
+            }
             previous = message;
         }
     }
@@ -202,6 +211,7 @@ final class TrackedMessagesCodec {
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
+        int lastFlag = level >= CommandCodec.LEVEL_8 ? EXPIRATIONS : level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
         List<String> consumers = level7 ? readConsumers(in) : List.of();
         var usedConsumers = new TreeSet<String>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
@@ -212,8 +222,7 @@ final class TrackedMessagesCodec {
                 throw in.malformed("more tracked messages than were sent");
             }
             long id = previousId + 1 + in.getVarint(0, endId - 2 - previousId, "distance of an id");
-            int flags =
-                    (int) in.getVarint(0, 2 * (level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE) - 1, "state of a message");
+            int flags = (int) in.getVarint(0, 2L * lastFlag - 1, "state of a message");
             if ((flags & 7) >= STATE_COUNT) {
                 throw in.malformed("a message in state " + (flags & 7));
             }
@@ -266,6 +275,10 @@ final class TrackedMessagesCodec {
                 usedConsumers.add(message.consumer);
             }
             readScheduling(in, flags, message, messages.names());
+            message.released = (flags & RELEASED) != 0;
+            if ((flags & EXPIRATIONS) != 0) {
+                message.expirations = (int) in.getVarint(1, TrackedMessage.MAX_EXPIRATIONS, "number of expired leases");
+            }
             messages.add(message);
             previousId = id;
         }

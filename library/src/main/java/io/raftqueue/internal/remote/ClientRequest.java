@@ -259,6 +259,12 @@ public sealed interface ClientRequest {
 
         @Override
         public void write(WireWriter out, int version) {
+            if (lease.level() >= CommandCodec.LEVEL_8) {
+                out.putByte(11).putVarint(millis);
+                out.putBytes(CommandCodec.encode(
+                        new CommandBatch(lease.level(), new UUID(0, session), 0, request, List.of(lease))));
+                return;
+            }
             out.putByte(8).putVarint(session).putVarint(request).putString(lease.queue());
             lease.withoutOptionalParts().writeNumbers(out::putVarint);
             out.putString(lease.consumer() == null ? "" : lease.consumer())
@@ -280,6 +286,21 @@ public sealed interface ClientRequest {
                             in.getFlag(),
                             0),
                     in.getNumber("time to wait"));
+        }
+
+        /** From level 8 on, the lease is encoded as in {@link Apply}, so that new options need no new kind of request. */
+        private static AwaitLease readAsBatch(WireReader in) {
+            long millis = in.getNumber("time to wait");
+            CommandBatch batch = CommandCodec.decodeRest(in);
+            long session = batch.node().getLeastSignificantBits();
+            if (session < 1
+                    || batch.serial() < 2
+                    || batch.commands().size() != 1
+                    || !(batch.commands().get(0) instanceof Lease lease)
+                    || lease.level() < CommandCodec.LEVEL_8) {
+                throw in.malformed("a wait needs a session, a request number and one lease");
+            }
+            return new AwaitLease(session, batch.serial(), lease, millis);
         }
 
         private static @Nullable String consumer(WireReader in) {
@@ -340,6 +361,7 @@ public sealed interface ClientRequest {
             case 8 -> AwaitLease.read(in);
             case 9 -> Select.readNamed(in);
             case 10 -> Select.readInDeliveryOrder(in);
+            case 11 -> AwaitLease.readAsBatch(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

@@ -99,17 +99,7 @@ public final class CommandChecks {
             return max == take.max() ? take : new Command.Take(take.queue(), max, take.maxBytes(), take.multiRun());
         } else if (command instanceof DeliveryCommand.Lease lease) {
             int max = headers.limit(lease.queue(), lease.max(), true);
-            return max == lease.max()
-                    ? lease
-                    : new DeliveryCommand.Lease(
-                            lease.queue(),
-                            max,
-                            lease.maxBytes(),
-                            lease.leaseMillis(),
-                            lease.secret(),
-                            lease.consumer(),
-                            lease.multiRun(),
-                            lease.epochMillis());
+            return max == lease.max() ? lease : lease.withMax(max);
         }
         return command;
     }

@@ -33,6 +33,9 @@ public interface ClientBackend extends QueueBackend {
     CompletableFuture<Result> leaseOnArrival(
             Lease lease, long maxWaitNanos, LongConsumer onLeased, Consumer<@Nullable Result> late);
 
+    /** Whether a server has reported the {@link #formatLevel}. Until then it is the lowest that clients work with. */
+    boolean knowsFormatLevel();
+
     /** Registers a listener for fetches from a queue that a server rejects. */
     void onRejection(BiConsumer<String, Supplier<RuntimeException>> listener);
 

@@ -72,6 +72,8 @@ final class ReferenceModel {
         long entry;
 
         boolean receiptValid;
+        boolean released;
+        int expirations;
         boolean purged;
 
         /** Whether the real state tracks this message individually, for example because it was leased or returned. */
@@ -106,6 +108,7 @@ final class ReferenceModel {
                     && bodyQueue == head.bodyQueue
                     && body == head.body + count
                     && deliveries == head.deliveries
+                    && expirations == head.expirations
                     && priority == head.priority
                     && firstDeliveredAt == head.firstDeliveredAt
                     && tracked == head.tracked;
@@ -276,7 +279,7 @@ final class ReferenceModel {
                 long early = leased && bug == InjectedBug.LEASE_EXPIRES_EARLY ? 50 : 0;
                 boolean due = message.until > 0 && message.until <= time + early;
                 if (leased && due) {
-                    queue.failed++;
+                    countExpiry(queue, message);
                     end(queue, message, true);
                 }
                 boolean expires = message.expires > 0 && message.expires <= time;
@@ -410,7 +413,8 @@ final class ReferenceModel {
                 head.deliveries,
                 leased.entry(),
                 leased.leaseMillis(),
-                leased.firstDeliveredAtMillis() > 0 ? head.firstDeliveredAt : 0);
+                leased.firstDeliveredAtMillis() > 0 ? head.firstDeliveredAt : 0,
+                leased.expirations());
     }
 
     Result apply(Command command) {
@@ -622,9 +626,21 @@ final class ReferenceModel {
         return true;
     }
 
+    private static void countExpiry(ModelQueue queue, Message message) {
+        queue.failed++;
+        message.expirations = Math.min(message.expirations + 1, Math.min(message.deliveries, 7));
+    }
+
+    private static void uncount(Message message) {
+        message.receiptValid = false;
+        message.released = true;
+        message.deliveries--;
+        message.expirations = Math.min(message.expirations, message.deliveries);
+    }
+
     /** Lets a lease expire now. */
     private void endNow(ModelQueue queue, Message message, boolean mayDeadLetter) {
-        queue.failed++;
+        countExpiry(queue, message);
         end(queue, message, mayDeadLetter);
         if (message.state == StoredState.READY && hasExpired(message)) {
             expire(queue, message);
@@ -744,6 +760,7 @@ final class ReferenceModel {
         queue.lastRequeueEntry = index;
         comeBack(queue, message);
         message.deliveries = 0;
+        message.expirations = 0;
         message.error = null;
         message.errorBody = 0;
         boolean hasOwnTtl = message.timeToLive >= 0 && bug != InjectedBug.REQUEUE_USES_DEFAULT_TTL;
@@ -769,8 +786,7 @@ final class ReferenceModel {
             return new Result.Requeued(0);
         }
         if (message.state == StoredState.LEASED) {
-            message.receiptValid = false;
-            message.deliveries--;
+            uncount(message);
         }
         end(queue, message, false);
         return new Result.Requeued(1);
@@ -1200,7 +1216,12 @@ final class ReferenceModel {
 
     /** Delivers runs with equal delivery counts. Only the very first message may exceed the byte limit. */
     private List<Result> fetch(
-            ModelQueue queue, long max, long maxBytes, boolean multiRun, Function<List<Message>, Result> deliver) {
+            ModelQueue queue,
+            long max,
+            long maxBytes,
+            boolean multiRun,
+            boolean forWorker,
+            Function<List<Message>, Result> deliver) {
         List<Result> parts = new ArrayList<>();
         long messagesLeft = Math.max(0, Math.min(max, queue.tokens()));
         long bytesLeft = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
@@ -1210,10 +1231,14 @@ final class ReferenceModel {
             List<Message> run = head(queue, (int) messagesLeft, bytesLeft);
             bytesLeft -=
                     run.stream().mapToLong(message -> message.content.size()).sum();
-            if (run.isEmpty() || (!parts.isEmpty() && (bytesLeft < 0 || run.get(0).deliveries != deliveries))) {
+            if (run.isEmpty()) {
                 break;
             }
-            deliveries = run.get(0).deliveries;
+            int kind = forWorker ? Math.min(1, run.get(0).deliveries) : run.get(0).deliveries;
+            if (!parts.isEmpty() && (bytesLeft < 0 || kind != deliveries)) {
+                break;
+            }
+            deliveries = kind;
             messagesLeft -= run.size();
             queue.credit -= run.size() * queue.setting(Setting.RATE_PERIOD);
             parts.add(deliver.apply(run));
@@ -1222,7 +1247,7 @@ final class ReferenceModel {
     }
 
     private Result take(ModelQueue queue, Command.Take take) {
-        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), run -> {
+        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, run -> {
             run.forEach(message -> {
                 queue.messages.remove(message.id);
                 queue.returnable.put(message.id, message);
@@ -1237,10 +1262,16 @@ final class ReferenceModel {
     private Result lease(ModelQueue queue, DeliveryCommand.Lease lease) {
         long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
         List<Message> all = new ArrayList<>();
-        List<Result> parts =
-                fetch(queue, Math.min(lease.max(), freeLeases(queue)), lease.maxBytes(), lease.multiRun(), run -> {
+        List<Result> parts = fetch(
+                queue,
+                Math.min(lease.max(), freeLeases(queue)),
+                lease.maxBytes(),
+                lease.multiRun(),
+                lease.forWorker(),
+                run -> {
                     for (Message message : run) {
-                        queue.redelivered += message.entry > 0 ? 1 : 0;
+                        queue.redelivered += message.entry > 0 && !message.released ? 1 : 0;
+                        message.released = false;
                         message.state = StoredState.LEASED;
                         message.until = time + millis;
                         message.deliveries++;
@@ -1262,7 +1293,8 @@ final class ReferenceModel {
                             first.deliveries,
                             index,
                             millis,
-                            lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt);
+                            lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt,
+                            lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED);
                 });
         if (millis == 0) {
             all.forEach(message -> endNow(queue, message, queue.deadLetterQueue == null));
@@ -1317,6 +1349,7 @@ final class ReferenceModel {
         }
         message.receiptValid = false;
         queue.failed += message.state == StoredState.LEASED && nack.nackType() != NackType.RELEASE ? 1 : 0;
+        message.expirations = nack.nackType() == NackType.RELEASE ? message.expirations : 0;
         if (nack.error() != null && !message.purged) {
             message.error = nack.error();
             message.errorBody = nextSecondaryBody(queue);
@@ -1326,7 +1359,7 @@ final class ReferenceModel {
         } else if (rejects) {
             deadLetter(queue, message, StoredState.REJECTED);
         } else if (nack.nackType() == NackType.RELEASE) {
-            message.deliveries--;
+            uncount(message);
             end(queue, message, false);
         } else {
             end(queue, message, true);

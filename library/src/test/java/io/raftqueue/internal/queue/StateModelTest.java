@@ -602,7 +602,8 @@ class StateModelTest {
                             7,
                             null,
                             true,
-                            random.nextInt(2) * time());
+                            random.nextInt(2) * time(),
+                            index % 3 > 0);
                 case 15 -> setLease(queue, deliveries(queue), random.nextInt(3) * 100L);
                 case 16, 17 -> nack(queue);
                 case 18 ->

@@ -184,6 +184,7 @@ final class StateScript implements Changes {
                         words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
                         7,
                         words.length > 4 ? words[4] : null);
+            case "work" -> new DeliveryCommand.Lease(queue, Integer.parseInt(words[2]), 0, 0, 7, null, true, 0, true);
             case "takeruns" ->
                 new Command.Take(
                         queue, Integer.parseInt(words[2]), words.length > 3 ? Long.parseLong(words[3]) : 0, true);
@@ -471,7 +472,7 @@ final class StateScript implements Changes {
                             leased.firstId() + i, leased.entry(), payload(leased.bodyQueue(), leased.firstBody() + i)));
         }
         return "leased " + String.join(" ", texts) + " for " + leased.leaseMillis() / 1_000 + " s, delivery "
-                + leased.deliveryCount()
+                + leased.deliveryCount() + (leased.expirations() > 0 ? ", " + leased.expirations() + " expired" : "")
                 + (leased.firstDeliveredAtMillis() == 0 ? "" : ", first at " + leased.firstDeliveredAtMillis() / 1_000);
     }
 

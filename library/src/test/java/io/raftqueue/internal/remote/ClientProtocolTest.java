@@ -60,6 +60,13 @@ class ClientProtocolTest {
                                         7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0), 5)),
                         "02 00 08 07 03 0171 08 09 00 0a 0177 01 05"),
                 Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
+                                new ClientRequest.AwaitLease(
+                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0, true), 5)),
+                        "02 00 0b 05 08 0000000000000000 0000000000000007 00 03 00 01 27 0171 01 08 09 01 0a 01 00 0177"),
+                Arguments.of(
                         new Envelope(2, null, new ClientRequest.Select("q", new Selection.Named("n"))),
                         "02 00 09 0171 016e"),
                 Arguments.of(

@@ -3,6 +3,7 @@ package io.raftqueue.internal.node.fetch;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.Fetches.Fetch;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.ClientBackend;
 import io.raftqueue.internal.replica.HeaderSizes;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,15 +80,15 @@ final class FetchCommands {
      * now, or memory is short.
      */
     boolean submitWaiting(Fetch fetch, int wanted, long waitNanos, WaitingCallers callers) {
-        if (consumers.memory.isExhausted()) {
+        ClientBackend client = Objects.requireNonNull(consumers.client);
+        if (consumers.memory.isExhausted() || (mode.dependsOnFormatLevel() && !client.knowsFormatLevel())) {
             return false;
         }
-        CompletableFuture<Result> result = Objects.requireNonNull(consumers.client)
-                .leaseOnArrival(
-                        mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
-                        waitNanos,
-                        leasedAt -> fetch.submittedAt = leasedAt,
-                        (@Nullable Result late) -> callers.onResult(fetch, late));
+        CompletableFuture<Result> result = client.leaseOnArrival(
+                mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
+                waitNanos,
+                leasedAt -> fetch.submittedAt = leasedAt,
+                (@Nullable Result late) -> callers.onResult(fetch, late));
         if (result != null) {
             fetch.waits = true;
             fetch.messages = wanted;

@@ -16,27 +16,37 @@ import org.jspecify.annotations.Nullable;
  * @param leaseMillis the lease duration, 0 for the queue's setting, or {@link DeliveryCommand.Lease#INSTANT}
  * @param consumer the name that is recorded with each lease, or null
  * @param recordsTime whether leases record and report the first delivery of their messages
+ * @param forWorker see {@link DeliveryCommand.Lease#forWorker}
  */
 public record FetchMode(
-        boolean leases, long leaseMillis, @Nullable String consumer, boolean recordsTime) {
-    public static final FetchMode TAKE = new FetchMode(false, 0, null, false);
-    public static final FetchMode LEASE = new FetchMode(true, 0, null, false);
-    public static final FetchMode INSTANT = new FetchMode(true, DeliveryCommand.Lease.INSTANT, null, false);
+        boolean leases, long leaseMillis, @Nullable String consumer, boolean recordsTime, boolean forWorker) {
+    public static final FetchMode TAKE = new FetchMode(false, 0, null, false, false);
+    public static final FetchMode LEASE = new FetchMode(true, 0, null, false, false);
+    public static final FetchMode INSTANT = new FetchMode(true, DeliveryCommand.Lease.INSTANT, null, false, false);
 
     /** Returns a lease mode whose duration overrides the queue's setting. */
     public static FetchMode lease(Duration time) {
         TimeText.checked("lease", time, Duration.ofMillis(Setting.LEASE.min()), Duration.ofMillis(Setting.LEASE.max()));
-        return new FetchMode(true, time.toMillis(), null, false);
+        return new FetchMode(true, time.toMillis(), null, false, false);
     }
 
     /** Returns a copy with the given consumer name. */
     public FetchMode named(@Nullable String name) {
-        return new FetchMode(leases, leaseMillis, name, recordsTime);
+        return new FetchMode(leases, leaseMillis, name, recordsTime, forWorker);
     }
 
     /** Returns a copy that {@linkplain #recordsTime records the time} of first deliveries. */
     public FetchMode timestamped() {
-        return new FetchMode(leases, leaseMillis, consumer, true);
+        return new FetchMode(leases, leaseMillis, consumer, true, forWorker);
+    }
+
+    public FetchMode asWorker() {
+        return new FetchMode(leases, leaseMillis, consumer, recordsTime, true);
+    }
+
+    /** Whether its commands have options that only newer clusters know. */
+    boolean dependsOnFormatLevel() {
+        return forWorker;
     }
 
     /** Returns the number of messages available in this mode. */
@@ -59,7 +69,9 @@ public record FetchMode(
             return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret);
         }
         long epochMillis = recordsTime ? backend.clock().currentTimeMillis() : 0;
-        return new DeliveryCommand.Lease(queue, max, maxBytes, leaseMillis, secret, consumer, max > 1, epochMillis);
+        return new DeliveryCommand.Lease(
+                        queue, max, maxBytes, leaseMillis, secret, consumer, max > 1, epochMillis, forWorker)
+                .supportedAt(backend.formatLevel());
     }
 
     /** Generates a receipt secret to propose with a lease, for a cluster that has none yet. */

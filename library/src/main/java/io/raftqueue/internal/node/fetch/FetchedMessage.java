@@ -36,8 +36,10 @@ public record FetchedMessage(
      * @param nanos the full lease duration
      * @param endsNanos the time until which the lease is guaranteed to last
      * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}
+     * @param expirations see {@link Result.Leased#expirations}
      */
-    public record Lease(int deliveryCount, long entry, long nanos, long endsNanos, long firstDeliveredAtMillis) {}
+    public record Lease(
+            int deliveryCount, long entry, long nanos, long endsNanos, long firstDeliveredAtMillis, int expirations) {}
 
     /**
      * Messages with consecutive ids that a command took or leased.
@@ -79,7 +81,8 @@ public record FetchedMessage(
                                 leased.entry(),
                                 nanos,
                                 submittedAt + nanos,
-                                leased.firstDeliveredAtMillis()));
+                                leased.firstDeliveredAtMillis(),
+                                leased.expirations()));
             }
             return null;
         }

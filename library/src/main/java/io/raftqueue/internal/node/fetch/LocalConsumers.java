@@ -107,6 +107,7 @@ public final class LocalConsumers {
                 + SEPARATOR
                 + (mode.leases() ? mode.leaseMillis() : "")
                 + (mode.recordsTime() ? "t" : "")
+                + (mode.forWorker() ? "w" : "")
                 + (mode.consumer() == null ? "" : SEPARATOR + mode.consumer());
         WaitingCallers callers = waitQueues.get(key);
         while (callers == null || !action.test(callers)) {

@@ -90,7 +90,7 @@ final class HandlingWorker<T> implements Worker {
         this.clock = workers.clock;
         this.threadPrefix = "raftqueue-" + workers.nodeId + "-" + queue.name() + "-handler-";
         this.failures = new HandlerFailures(queue, options, clock);
-        this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos());
+        this.machine = new WorkerMachine<>(options, work.maxBatchSize(), work.fillNanos(), workers.quarantine);
     }
 
     // Events
@@ -526,7 +526,8 @@ final class HandlingWorker<T> implements Worker {
     private List<CompletableFuture<?>> onRestart(long now) {
         synchronized (lock) {
             contexts.entrySet().removeIf(each -> each.getValue().ended || each.getKey().run == null);
-            var next = new WorkerMachine<LeasedDelivery<T>>(options, work.maxBatchSize(), work.fillNanos());
+            var next = new WorkerMachine<LeasedDelivery<T>>(
+                    options, work.maxBatchSize(), work.fillNanos(), workers.quarantine);
             next.takeOver(machine, List.copyOf(contexts.keySet()), now);
             responses.keySet().forEach(request -> request.state = LeaseRequest.State.CANCELLED);
             List<CompletableFuture<?>> forgotten = List.copyOf(responses.values());

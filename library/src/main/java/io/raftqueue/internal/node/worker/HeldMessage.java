@@ -15,6 +15,9 @@ public interface HeldMessage {
     /** The number of deliveries, including this one. */
     int deliveryCount();
 
+    /** How many of its leases have expired in a row. If any has, it is suspected of having crashed its process. */
+    int expirations();
+
     /** The full length of its lease. */
     long leaseNanos();
 

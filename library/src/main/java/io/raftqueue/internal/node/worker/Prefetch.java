@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
 final class Prefetch {
     static final int MAX_MESSAGES = 2_000;
 
+    /** The window while messages arrive whose lease has expired once. */
+    private static final int MAX_SUSPECTS = 128;
+
     /** The approximate heap use of a buffered message apart from its payload and headers. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
@@ -91,9 +94,19 @@ final class Prefetch {
         return Setting.isLowDeliveryLimit(maxDeliveries);
     }
 
-    /** Returns whether a crash while the message waits would bring it too close to being dead-lettered. */
+    /** Returns the largest window for messages like this one. A crash costs each prefetched message a delivery. */
+    int allowance(HeldMessage message) {
+        if (!isAutomatic()) {
+            return MAX_MESSAGES;
+        }
+        if (hasLowDeliveryLimit() || message.isLastAttempt(maxDeliveries) || message.expirations() > 1) {
+            return 0;
+        }
+        return message.expirations() == 1 ? MAX_SUSPECTS : MAX_MESSAGES;
+    }
+
     boolean isAtRisk(HeldMessage message) {
-        return isAutomatic() && (message.deliveryCount() > 1 || hasLowDeliveryLimit());
+        return allowance(message) < MAX_MESSAGES;
     }
 
     /** Returns how far ahead the worker leases. */
@@ -112,9 +125,13 @@ final class Prefetch {
         return roundTripNanos > 0 ? roundTripNanos : quickestLeaseNanos;
     }
 
-    /** Closes the window. It opens again as first deliveries are handled. */
+    /** Closes the window. It opens again as messages are handled that may be prefetched. */
     void restart() {
         ceiling = 0;
+    }
+
+    void shrinkTo(int window) {
+        ceiling = Math.min(ceiling, window);
     }
 
     void onLimits(int maxDeliveries, long maxBytes) {
@@ -131,9 +148,8 @@ final class Prefetch {
     void onHandled(Run<?> run, long nanos) {
         handlingSamples = Math.min(HANDLING_SAMPLES, handlingSamples + 1);
         handlingNanos += (Math.max(0, nanos) - handlingNanos) / handlingSamples;
-        if (run.messages.get(0).deliveryCount() == 1) {
-            ceiling = Math.min(MAX_MESSAGES, ceiling + GROWTH * run.messages.size());
-        }
+        int grown = Math.min(allowance(run.messages.get(0)), ceiling + GROWTH * run.messages.size());
+        ceiling = Math.max(ceiling, grown);
     }
 
     void onRoundTrip(long nanos) {

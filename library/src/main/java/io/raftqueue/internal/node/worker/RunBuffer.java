@@ -105,6 +105,13 @@ final class RunBuffer<M extends HeldMessage> implements Iterable<Run<M>> {
         return runs.isEmpty() ? 0 : runs.getLast().room;
     }
 
+    /** Lets the last run start without waiting for more messages. */
+    void closeLast() {
+        if (!runs.isEmpty()) {
+            runs.getLast().room = 0;
+        }
+    }
+
     boolean endsWithPrefetched() {
         return !runs.isEmpty() && runs.getLast().prefetched;
     }

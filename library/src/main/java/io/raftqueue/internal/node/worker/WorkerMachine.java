@@ -83,6 +83,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     private final Prefetch prefetch;
     private final RunBuffer<M> buffer;
+    private final Suspects<M> suspects;
     private final Duplicates<M> duplicates = new Duplicates<>();
     private final Settlements<M> settlements = new Settlements<>(this::emit);
 
@@ -120,7 +121,8 @@ final class WorkerMachine<M extends HeldMessage> {
     /** The earliest {@link #tick} that was requested. */
     private final Deadline wake = new Deadline();
 
-    WorkerMachine(WorkerOptions options, int batchSize, long fillNanos) {
+    WorkerMachine(WorkerOptions options, int batchSize, long fillNanos, Quarantine quarantine) {
+        this.suspects = new Suspects<>(quarantine);
         this.batchSize = batchSize;
         this.maxRunNanos = Calls.nanos(options.maxRun());
         this.reusesTasks = options.executor() == null; // a user's executor may have other work to interleave
@@ -253,6 +255,7 @@ final class WorkerMachine<M extends HeldMessage> {
         state = state == State.DISCONNECTED ? State.ACTIVE : state; // the next lease fails again
         concurrency = old.concurrency;
         pausesWhenIdle = old.pausesWhenIdle;
+        old.suspects.leaveQuarantine();
         deferPrefetch();
         for (Task<M> task : handlers) {
             running.add(task);
@@ -281,45 +284,75 @@ final class WorkerMachine<M extends HeldMessage> {
         prefetch.onLimits(maxDeliveries, maxPrefetchBytes);
         if (request.state != LeaseRequest.State.WANTED) {
             settlements.release(messages, now);
-        } else if (!messages.isEmpty()) {
-            admit(messages, request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
-        } else if (request == idleCheck) {
+        } else if (messages.isEmpty() && request == idleCheck) {
             state = State.PAUSED;
+        } else {
+            int kept = suspects.admit(messages, concurrency * batchSize, maxDeliveries, () -> heldSuspects(now));
+            if (kept > 0) {
+                admit(messages.subList(0, kept), request.prefetches || buffer.endsWithPrefetched(), maxDeliveries, now);
+            }
+            if (suspects.areLimited()) {
+                isolate(messages.subList(kept, messages.size()), now);
+            }
         }
         advance(now);
     }
 
     private void admit(List<M> messages, boolean prefetched, int maxDeliveries, long now) {
         long bytes = 0;
-        boolean atRisk = false;
+        int allowance = Prefetch.MAX_MESSAGES;
         for (M message : messages) {
             bytes += message.size();
             if (!duplicates.tryHold(message, now)) {
                 buffer.add(message, maxDeliveries, prefetched, now);
-                atRisk |= prefetch.isAtRisk(message);
+                allowance = Math.min(allowance, prefetch.allowance(message));
             }
         }
         prefetch.onMessageSize(bytes / messages.size());
         scheduleLeaseCheck(messages.get(0).leaseNanos(), now);
-        if (atRisk) {
-            shed(now);
+        if (allowance < Prefetch.MAX_MESSAGES) {
+            shed(allowance, now);
         }
     }
 
     /**
-     * Stops prefetching, and releases the prefetched messages that another crash would endanger. A request that was
+     * Shrinks the prefetch window, and releases the messages beyond it that another crash would endanger. A request that was
      * made earlier can return a thousand redeliveries, and the first may be the one that crashes the process. No
      * handler therefore starts until the others are back in the queue.
      */
-    private void shed(long now) {
-        prefetch.restart();
+    private void shed(int window, long now) {
+        prefetch.shrinkTo(window);
         List<M> surplus = buffer.remove(
-                freeSlots(), run -> run.prefetched && run.messages.stream().anyMatch(prefetch::isAtRisk));
+                freeSlots() + window / batchSize,
+                run -> run.prefetched && run.messages.stream().anyMatch(prefetch::isAtRisk));
         if (!surplus.isEmpty()) {
             shedding = true;
             recallRequests(false, now);
             settlements.release(surplus, now);
         }
+    }
+
+    /** Begins a round of {@link Suspects}. No handler starts until the surplus is back and no more can arrive. */
+    private void isolate(List<M> surplus, long now) {
+        shedding = true;
+        buffer.closeLast();
+        recallRequests(true, now);
+        settlements.release(surplus, now);
+    }
+
+    private int heldSuspects(long now) {
+        int count = 0;
+        for (Run<M> run : buffer) {
+            count += suspects.count(run, now);
+        }
+        for (Task<M> task : running) {
+            count += suspects.count(runOf(task), now);
+        }
+        return count;
+    }
+
+    private boolean isRoundOver(long now) {
+        return requests.isEmpty() && settlements.messages() == 0 && heldSuspects(now) == 0;
     }
 
     void leaseFailed(LeaseRequest request, Failure failure, long now) {
@@ -559,6 +592,9 @@ final class WorkerMachine<M extends HeldMessage> {
         if (shedding && !settlements.isReleasing() && requests.isEmpty()) {
             shedding = false;
         }
+        if (suspects.occupiesQuarantine() && isRoundOver(now)) {
+            suspects.leaveQuarantine();
+        }
         if (state == State.ACTIVE) {
             requestThread(now); // first, because a message is waiting for it
             requestMessages(now);
@@ -625,7 +661,11 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Requests messages for the free slots and the prefetch window. */
     private void requestMessages(long now) {
-        if (shedding || leaseBackoff.isSet()) {
+        if (shedding || leaseBackoff.isSet() || (suspects.areLimited() && !isRoundOver(now))) {
+            return;
+        }
+        if (suspects.awaitsQuarantine()) {
+            leaseBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
             return;
         }
         if (pausesWhenIdle && running.isEmpty() && buffer.size() == 0 && settlements.messages() == 0) {
@@ -650,13 +690,16 @@ final class WorkerMachine<M extends HeldMessage> {
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
             request(max, waitNanos, max > forSlots, now);
+            if (suspects.areLimited()) {
+                return;
+            }
             wanted -= max;
             forSlots -= max;
         }
     }
 
     private LeaseRequest request(int max, long waitNanos, boolean prefetches, long now) {
-        var request = new LeaseRequest(max, waitNanos, prefetches, now);
+        var request = new LeaseRequest(Math.min(max, suspects.limit()), waitNanos, prefetches, now);
         requests.add(request);
         emit(new Effect.Lease<>(request));
         return request;

@@ -27,6 +27,7 @@ public final class Workers {
     final Runnable closeNode;
     final Supervisor supervisor;
     final HandlerThreads threads;
+    final Quarantine quarantine = new Quarantine();
 
     /** The prefetched messages of all workers may use a sixteenth of the heap. */
     private final long maxPrefetchBytes;

@@ -5,7 +5,8 @@
  * <ul>
  *   <li>{@code WorkerMachine}: every decision, as a state machine that receives events and returns {@code Effect}s. Its
  *       parts are {@code RunBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
- *       {@code Settlements} (coalescing and retries) and {@code Duplicates} (redeliveries of overdue messages).
+ *       {@code Suspects} (messages that may crash the process), {@code Settlements} (coalescing and retries) and
+ *       {@code Duplicates} (redeliveries of overdue messages).
  *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.
  *   <li>{@code HandlerThreads} and {@code HandlerFailures}: the threads that a node's workers share, and the reports of
  *       handlers' exceptions.

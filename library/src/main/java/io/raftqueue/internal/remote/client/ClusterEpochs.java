@@ -26,16 +26,7 @@ final class ClusterEpochs {
             return new Result.Taken(
                     taken.queueUid() | tag, taken.firstId(), taken.count(), taken.bodyQueue(), taken.firstBody());
         } else if (result instanceof Result.Leased leased) {
-            return new Result.Leased(
-                    leased.queueUid() | tag,
-                    leased.firstId(),
-                    leased.count(),
-                    leased.bodyQueue(),
-                    leased.firstBody(),
-                    leased.deliveryCount(),
-                    leased.entry(),
-                    leased.leaseMillis(),
-                    leased.firstDeliveredAtMillis());
+            return leased.withQueueUid(leased.queueUid() | tag);
         }
         return result;
     }

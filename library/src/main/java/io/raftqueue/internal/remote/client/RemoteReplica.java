@@ -96,6 +96,8 @@ public final class RemoteReplica implements ClientBackend {
      */
     private volatile int level = CommandCodec.LEVEL_6;
 
+    private volatile boolean levelKnown;
+
     /** Whether the last response came from a server that knows no command above level 6. */
     private volatile boolean oldServer;
 
@@ -227,6 +229,7 @@ public final class RemoteReplica implements ClientBackend {
     private void updateServerState(ServerReply reply) {
         ProtocolResponse response = reply.response();
         level = Math.max(CommandCodec.LEVEL_6, response.level());
+        levelKnown = true;
         oldServer = level < CommandCodec.LEVEL_7 && response.server().cluster() == null;
         if (response.secret() != 0) {
             secret = response.secret();
@@ -300,6 +303,11 @@ public final class RemoteReplica implements ClientBackend {
     @Override
     public int formatLevel() {
         return level;
+    }
+
+    @Override
+    public boolean knowsFormatLevel() {
+        return levelKnown;
     }
 
     /** The level is unknown before the first response, so they are removed later, where they cannot be used. */

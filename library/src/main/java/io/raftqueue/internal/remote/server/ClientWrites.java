@@ -153,7 +153,10 @@ final class ClientWrites {
     /** Takes and leases must fit into memory, and keep working during a rolling upgrade. */
     private Command supported(Command command) {
         Command limited = CommandChecks.limited(command, backend.headerSizes());
-        return backend.acceptsOptionalParts() ? limited : limited.withoutOptionalParts();
+        if (!backend.acceptsOptionalParts()) {
+            return limited.withoutOptionalParts();
+        }
+        return limited instanceof DeliveryCommand.Lease lease ? lease.supportedAt(backend.formatLevel()) : limited;
     }
 
     CompletableFuture<ProtocolResponse> fence(ClientRequest.Fence request, ClientPermissions permissions) {

@@ -93,16 +93,7 @@ final class FetchedBodies {
         List<Result> kept = new ArrayList<>(parts.subList(0, part));
         Result.Leased split = (Result.Leased) parts.get(part);
         if (message > 0) {
-            kept.add(new Result.Leased(
-                    split.queueUid(),
-                    split.firstId(),
-                    message,
-                    split.bodyQueue(),
-                    split.firstBody(),
-                    split.deliveryCount(),
-                    split.entry(),
-                    split.leaseMillis(),
-                    split.firstDeliveredAtMillis()));
+            kept.add(split.slice(0, message));
         }
         List<DeliveryCommand.Delivery> excess = new ArrayList<>();
         for (int i = part; i < parts.size(); i++) {

@@ -2,10 +2,12 @@ package io.raftqueue.internal.node.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.worker.SimulatedWorker.Ending;
 import io.raftqueue.internal.node.worker.SimulatedWorker.Executing;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -156,22 +158,56 @@ class PrefetchTest {
     }
 
     /** Each new process is idle with a large request when the leases of its predecessor expire. */
-    @Test
-    void aCrashLoopMakesNoDeadLettersOfPrefetchedMessages() {
-        queue.maxDeliveries = 4;
+    @ParameterizedTest
+    @CsvSource({
+        "1, 8, 1, 4, -1",
+        "3, 8, 1, 4, -1",
+        "1, 2, 100, 4, -1",
+        "3, 2, 100, 5, -1",
+        "3, 8, 1, 20, -1",
+        "3, 8, 1, 4, 50"
+    })
+    void aCrashLoopMakesOneDeadLetter(int processes, int concurrency, int batchSize, int maxDeliveries, int prefetch) {
+        queue.maxDeliveries = maxDeliveries;
         queue.send(5_000, 100);
-        long poison = 3_000;
-        Map<Long, Integer> starts = new HashMap<>();
+        long poison = 3_010;
+        List<SimulatedWorker> workers = new ArrayList<>();
         while (!queue.isEmpty()) {
-            SimulatedWorker worker = worker(EIGHT, 20, QUICK);
-            worker.ending = message -> message.id() == poison ? Ending.CRASHES_PROCESS : Ending.RETURNS;
+            workers.removeIf(worker -> worker.crashed);
+            while (workers.size() < processes) {
+                SimulatedWorker worker = worker(WorkerOptions.of(concurrency).prefetch(prefetch), batchSize, 20, QUICK);
+                worker.crashes = message -> message.id() == poison;
+                workers.add(worker);
+            }
             queue.send(1_000, 100);
-            queue.runUntil(() -> worker.crashed || queue.isEmpty());
-            worker.startedIds.forEach(id -> starts.merge(id, 1, Integer::sum));
+            queue.runUntil(() -> workers.stream().anyMatch(worker -> worker.crashed) || queue.isEmpty());
         }
-        // As without prefetch, messages that were leased for the same round of handlers may share the fate.
-        assertThat(queue.dead).contains(poison).allMatch(id -> Math.abs(id - poison) < 16);
-        assertThat(starts).containsEntry(poison, 4);
+
+        assertThat(queue.dead).containsExactly(poison);
+    }
+
+    @Test
+    void aBacklogOfReportedFailuresDrainsAsFastAsANewOne() {
+        queue.send(20_000, 100);
+        queue.lease(new LeaseRequest(20_000, 0, false, 0), all -> queue.settle(all, Settlement.Kind.NACK));
+        SimulatedWorker worker = worker(EIGHT, 20, QUICK);
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(queue.elapsed()).isLessThan(Duration.ofMillis(500));
+        assertThat(worker.released).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2000, 20, 1000", "16, 60000000, 121000"})
+    void oneCrashDoesNotSlowTheQueueForLong(int held, int handlingMicros, int maxMillis) {
+        queue.send(held, 100);
+        queue.lease(new LeaseRequest(held, 0, false, 0), lost -> {});
+        worker(EIGHT, 20, Duration.ofNanos(handlingMicros * 1_000L));
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(queue.elapsed()).isLessThan(queue.lease.plusMillis(maxMillis));
     }
 
     @ParameterizedTest
@@ -238,5 +274,37 @@ class PrefetchTest {
 
         assertThat(queue.acked).isEqualTo(20);
         assertThat(queue.waitingRequests()).isZero();
+    }
+
+    @Test
+    void theWorkersOfAProcessRunOneLastAttemptAtATime() {
+        queue.maxDeliveries = 2;
+        queue.send(10, 100);
+        queue.lease(new LeaseRequest(10, 0, false, 0), lost -> {});
+        var quarantine = new Quarantine();
+        var one = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
+        var other = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
+        one.handlingNanos = message -> SECOND.toNanos();
+        other.handlingNanos = one.handlingNanos;
+
+        queue.runUntil(() -> {
+            assertThat(one.running() + other.running()).isLessThanOrEqualTo(1);
+            return queue.isEmpty();
+        });
+
+        assertThat(queue.acked).isEqualTo(10);
+    }
+
+    @Test
+    void aSlowSuspectIdlesTheOtherSlotsForOneLeaseAtMost() {
+        queue.maxDeliveries = 2;
+        queue.send(8, 100);
+        queue.lease(new LeaseRequest(1, 0, false, 0), lost -> {});
+        queue.runFor(queue.lease.plus(SECOND));
+        SimulatedWorker worker = worker(EIGHT, 20, Duration.ofMinutes(10));
+
+        queue.runFor(queue.lease.plusSeconds(3));
+
+        assertThat(worker.running()).isEqualTo(8);
     }
 }

@@ -24,6 +24,7 @@ final class SimulatedQueue {
         final long id;
         final int size;
         int deliveries;
+        int expirations;
         long expiresAt;
 
         /** The last delivery, which stays valid until the next one. */
@@ -40,6 +41,7 @@ final class SimulatedQueue {
     static final class Leased implements HeldMessage {
         private final Stored stored;
         private final int deliveryCount;
+        private final int expirations;
         private final long leaseNanos;
         long leaseDeadline;
         boolean settled;
@@ -49,6 +51,7 @@ final class SimulatedQueue {
         private Leased(Stored stored, long leaseNanos, long now) {
             this.stored = stored;
             this.deliveryCount = stored.deliveries;
+            this.expirations = stored.expirations;
             this.leaseNanos = leaseNanos;
             this.leaseDeadline = now + leaseNanos;
         }
@@ -76,6 +79,11 @@ final class SimulatedQueue {
         @Override
         public int deliveryCount() {
             return deliveryCount;
+        }
+
+        @Override
+        public int expirations() {
+            return expirations;
         }
 
         @Override
@@ -218,7 +226,10 @@ final class SimulatedQueue {
         leased.values().stream()
                 .filter(each -> each.expiresAt - now() <= 0)
                 .toList()
-                .forEach(this::fail);
+                .forEach(each -> {
+                    each.expirations++;
+                    fail(each);
+                });
         serve();
     }
 
@@ -246,6 +257,7 @@ final class SimulatedQueue {
                 acked++;
             } else {
                 message.deliveries -= kind == Settlement.Kind.RELEASE ? 1 : 0;
+                message.expirations = kind == Settlement.Kind.RELEASE ? message.expirations : 0;
                 fail(message);
             }
         }

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,9 @@ final class SimulatedWorker {
     ToLongFunction<Leased> handlingNanos = message -> 20_000;
     Function<Leased, Ending> ending = message -> Ending.RETURNS;
 
+    /** The messages that crash the process, at any position of a batch. */
+    Predicate<Leased> crashes = message -> false;
+
     final WorkerMachine<Leased> machine;
     final List<Long> startedIds = new ArrayList<>();
 
@@ -80,10 +84,15 @@ final class SimulatedWorker {
     private boolean closing;
 
     SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill) {
+        this(queue, options, batchSize, fill, new Quarantine());
+    }
+
+    /** @param quarantine shared by the workers of one process */
+    SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill, Quarantine quarantine) {
         this.queue = queue;
         this.batchSize = batchSize;
         this.drain = options.drain();
-        this.machine = new WorkerMachine<>(options, batchSize, fill.toNanos());
+        this.machine = new WorkerMachine<>(options, batchSize, fill.toNanos(), quarantine);
         queue.after(0, () -> report(machine::start));
     }
 
@@ -286,7 +295,8 @@ final class SimulatedWorker {
             unstarted.remove(message);
             startedIds.add(message.id());
         }
-        Ending end = ending.apply(run.messages.get(0));
+        Ending end =
+                run.messages.stream().anyMatch(crashes) ? Ending.CRASHES_PROCESS : ending.apply(run.messages.get(0));
         if (end == Ending.CRASHES_PROCESS) {
             crashed = true;
             open.forEach(queue::withdraw);

@@ -33,6 +33,11 @@ class WorkerDelaysTest {
         }
 
         @Override
+        public int expirations() {
+            return 0;
+        }
+
+        @Override
         public long leaseNanos() {
             return ofSeconds(30).toNanos();
         }
@@ -54,7 +59,7 @@ class WorkerDelaysTest {
     }
 
     private final WorkerMachine<Message> machine =
-            new WorkerMachine<>(WorkerOptions.of(1).prefetch(0).maxRun(ofSeconds(3)), 1, 0);
+            new WorkerMachine<>(WorkerOptions.of(1).prefetch(0).maxRun(ofSeconds(3)), 1, 0, new Quarantine());
 
     private LeaseRequest start() {
         machine.start(0);
@@ -122,7 +127,7 @@ class WorkerDelaysTest {
         if (failed) {
             assertThat(machine.settleFailed(command, Failure.TRANSIENT, 0)).isTrue();
         }
-        var replacement = new WorkerMachine<Message>(WorkerOptions.of(1), 1, 0);
+        var replacement = new WorkerMachine<Message>(WorkerOptions.of(1), 1, 0, new Quarantine());
 
         replacement.takeOver(machine, List.of(), 0);
 
