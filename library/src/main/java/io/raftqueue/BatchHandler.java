@@ -17,7 +17,8 @@ public interface BatchHandler<T> {
      * <p>A message on its last delivery attempt is passed in a batch of its own, so that a poison message does not
      * cause the rest of its batch to be dead-lettered.
      *
-     * @param messages at least one message, in queue order, and at most one per group
+     * @param messages at least one message, in queue order, and at most one per group. If the queue is
+     *     {@linkplain RaftQueue#pipelined pipelined}, a group may have several, which must be processed in order
      */
     void handle(Deliveries<T> messages) throws Exception;
 }

@@ -255,8 +255,8 @@ public interface RaftQueue<T> extends AutoCloseable {
     }
 
     /**
-     * Atomically leases up to {@code max} messages, at most one per group. The limits of {@link #poll(int, Duration)}
-     * apply.
+     * Atomically leases up to {@code max} messages, at most one per group unless this view is {@link #pipelined}. The
+     * limits of {@link #poll(int, Duration)} apply.
      */
     default Deliveries<T> lease(int max, Duration wait) throws InterruptedException {
         throw new UnsupportedOperationException("lease");
@@ -480,6 +480,28 @@ public interface RaftQueue<T> extends AutoCloseable {
 
     /** Returns a view of this queue with a different timeout per call. Closing either one closes both. */
     RaftQueue<T> withTimeout(Duration deadline);
+
+    /**
+     * Returns a view of this queue whose leases and workers get <em>runs</em>: several messages that one consumer must start in
+     * order, such as those of a group. Ordered processing then does not wait a round trip for each message. Closing either
+     * one closes both.
+     *
+     * <ul>
+     *   <li>The messages of each group form a run. Those without a group do so for {@link #lease(int, Duration)} and for a
+     *       worker with a concurrency of 1.
+     *   <li>A nack or release also releases the later unsettled messages of its run, without counting their delivery. They
+     *       can no longer be acknowledged.
+     *   <li>A message is leased while it waits in a run, so cancelling, pausing the queue and higher priorities do not
+     *       affect it. After a crash, the unacknowledged end of a run is delivered again, in order.
+     * </ul>
+     *
+     * <p>Until all nodes run 0.4.0, the view behaves like this queue.
+     *
+     * @since 0.4.0
+     */
+    default RaftQueue<T> pipelined() {
+        throw new UnsupportedOperationException("pipelined");
+    }
 
     /**
      * Waits until the node is ready to serve requests: there is a leader, and this member has caught up.

@@ -511,8 +511,9 @@ class ArchitectureTest {
                 .that()
                 .resideInAnyPackage(DETERMINISTIC)
                 .or()
-                .haveNameMatching(".*\\.worker\\.(WorkerMachine|Run|RunBuffer|Prefetch|Settlements|Duplicates|Deadline)"
-                        + "(\\$.*)?")
+                .haveNameMatching(
+                        ".*\\.worker\\.(WorkerMachine|Invocation|InvocationBuffer|Suspects|Prefetch|Settlements|Duplicates|Deadline)"
+                                + "(\\$.*)?")
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("java\\.time\\.(Clock|InstantSource)"

@@ -64,6 +64,7 @@ class InterfaceParityTest {
                     "RaftQueue.submitAll",
                     "RaftQueue.poll",
                     "RaftQueue.lease",
+                    "RaftQueue.pipelined",
                     "RaftQueue.ack",
                     "RaftQueue.settle"),
             "the attribute Ready shows it",

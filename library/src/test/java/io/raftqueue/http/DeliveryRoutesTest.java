@@ -290,4 +290,19 @@ class DeliveryRoutesTest {
         assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
         assertThat(lone.queue().size()).isEqualTo(2);
     }
+
+    @Test
+    void aPipelinedLeaseIsARun() throws IOException {
+        assertThat(request("POST /queues/orders/lease?pipelined=yes", "").status())
+                .isEqualTo(400);
+        List<String> receipts = RECEIPT.matcher(request("POST /queues/orders/lease?max=2&pipelined=true", "")
+                        .text())
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+
+        assertThat(settle(receipts.get(0), "release")).isEqualTo(204);
+
+        assertThat(settle(receipts.get(1), "ack")).isEqualTo(409);
+    }
 }

@@ -88,7 +88,7 @@ class SourceMutantsTest {
                 change("node/ReplicatedNode", "lifecycle.awaitClosed();", "")),
         LEASES_ARE_NOT_EXTENDED(
                 "node.WorkerTest#theShortestLeaseLastsAsLongAsItsHandler",
-                change("node/worker/WorkerMachine", "held.addAll(runOf(task).messages);", "held.size();")),
+                change("node/worker/WorkerMachine", "held.addAll(invocationOf(task).messages);", "held.size();")),
         STARTING_NODE_REJECTS_VALID_RECEIPTS(
                 "node.LeasesTest#restartedMemberAcceptsExistingReceipts",
                 change("node/Leases", "return node.backend.secret() != 0", "return node.backend.secret() >= 0")),
@@ -97,13 +97,16 @@ class SourceMutantsTest {
                 change("node/worker/WorkerMachine", "Calls.nanos(options.maxRun())", "options.maxRun().toNanos()")),
         POISON_MESSAGE_DEAD_LETTERS_ITS_BATCH(
                 "node.WorkerBatchesTest#aBadMessageMakesNoDeadLettersOfItsNeighbours",
-                change("node/worker/RunBuffer", "message.isLastAttempt(maxDeliveries)", "message.isLastAttempt(0)")),
+                change(
+                        "node/worker/InvocationBuffer",
+                        "message.isLastAttempt(maxDeliveries)",
+                        "message.isLastAttempt(0)")),
         HANDLER_STARTS_WITH_AN_EXPIRED_LEASE(
                 "node.WorkerResilienceTest#noHandlerStartsWithAnExpiredLease",
                 change("node/worker/WorkerMachine", "if (!first.isLeaseOver(now)) {", "if (first.bytes >= 0) {")),
         HUNG_MESSAGE_TAKES_EVERY_SLOT(
                 "node.worker.WorkerModelTest#everyMessageIsHandledAndEveryWorkerTerminates",
-                change("node/worker/WorkerMachine", "duplicates.watch(run);", "")),
+                change("node/worker/WorkerMachine", "duplicates.watch(invocation);", "")),
         ACK_OVERTAKES_THE_SENDS_OF_ITS_HANDLER(
                 "node.WorkerResilienceTest#anAckFollowsTheSendsOfItsHandlerOnTheSameThread",
                 change("node/ReplicatedQueue", "node.workers.onCommand();", "")),

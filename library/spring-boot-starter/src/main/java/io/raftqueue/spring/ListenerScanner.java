@@ -140,7 +140,8 @@ final class ListenerScanner {
                         || (annotation.batchSize().isEmpty()
                                 && annotation.linger().isEmpty()),
                 "batchSize and linger need a List parameter");
-        RaftQueue<?> queue = provider.queue(resolve(annotation.value()), codecs.codecFor(parameter.payloadType()));
+        RaftQueue<?> plain = provider.queue(resolve(annotation.value()), codecs.codecFor(parameter.payloadType()));
+        RaftQueue<?> queue = annotation.pipelined() ? plain.pipelined() : plain;
         int concurrency = attribute(
                 "concurrencyString", annotation.concurrencyString(), Integer::valueOf, annotation.concurrency());
         WorkerOptions options = options(queue.name(), concurrency, annotation.maxRun(), annotation.backoff());

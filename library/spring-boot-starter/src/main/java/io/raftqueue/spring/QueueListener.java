@@ -37,6 +37,13 @@ public @interface QueueListener {
     /** Overrides {@link #concurrency()}, typically with a placeholder. */
     String concurrencyString() default "";
 
+    /**
+     * Whether messages that must stay in order are leased ahead; see {@link io.raftqueue.RaftQueue#pipelined}.
+     *
+     * @since 0.4.0
+     */
+    boolean pipelined() default false;
+
     /** The maximum size of a {@code List} parameter, 1 to 1,000. Defaults to 100. */
     String batchSize() default "";
 

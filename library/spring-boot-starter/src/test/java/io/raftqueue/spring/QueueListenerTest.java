@@ -234,4 +234,25 @@ class QueueListenerTest {
                 .isInstanceOf(SetupException.class)
                 .hasMessageContainingAll(".ship of bean 'shipping'", message);
     }
+
+    static class Pipelined {
+        final BlockingQueue<List<String>> received = new LinkedBlockingQueue<>();
+
+        @QueueListener(value = "orders", pipelined = true)
+        void handle(List<String> batch) {
+            received.add(batch);
+        }
+    }
+
+    @Test
+    void aPipelinedListenerGetsSeveralMessagesOfAGroup() throws Exception {
+        var application = applications.start(List.of(Pipelined.class, StarterOnly.class), beans -> {}, TEMPORARY);
+
+        application
+                .getBean(RaftNode.class)
+                .queue("orders", String.class)
+                .sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().group("g"));
+
+        assertThat(application.getBean(Pipelined.class).received.take()).containsExactly("a", "b", "c");
+    }
 }

@@ -138,6 +138,11 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     }
 
     @Override
+    public long runEnd() {
+        return lease.runEnd();
+    }
+
+    @Override
     public String receipt() {
         return leases.receipt(fetched.queueUid(), deliveryId());
     }

@@ -57,6 +57,8 @@ import org.slf4j.LoggerFactory;
 final class Leases<T> implements WorkSource<T> {
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
 
+    private static final int MIN_BACKLOG = 100;
+
     private final ReplicatedQueue<T> queue;
     final ReplicatedNode node;
     private final LimitedWarnings expiredLeases = new LimitedWarnings(100, LOG::warn);
@@ -120,8 +122,16 @@ final class Leases<T> implements WorkSource<T> {
     }
 
     @Override
-    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos) {
-        return queue.leaseFor(max, waitNanos);
+    public CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, int runLength, boolean sequential) {
+        return queue.leaseFor(max, waitNanos, runLength, sequential);
+    }
+
+    @Override
+    public boolean hasBacklogForRuns(boolean sequential) {
+        ReplicatedQueueStats stats = queue.isPipelined() ? null : node.backend.queueStats(queue.name());
+        return stats != null
+                && !stats.settings().limitsDeliveries()
+                && (sequential ? stats.depth() : stats.deliveries().blocked()) >= MIN_BACKLOG;
     }
 
     @Override

@@ -89,7 +89,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
      * What differs between the views of one handle.
      *
      * @param completionExecutor completes the futures of sends
-     * @param workerMode how workers lease
+     * @param workerMode how workers lease. Its runs also apply to manual leases
      * @param consumer supplies the name that is recorded with leases, or null for none
      * @param numbering tags commands with the client's session and request number, if it supplied them
      */
@@ -393,7 +393,7 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
             Executor completionExecutor,
             Function<List<FetchedMessage>, R> converter) {
         var caller = new Caller<>(handle.lifecycle, max, view.timeoutNanos, completionExecutor, converter);
-        return enter(mode, caller, waitNanos);
+        return enter(mode.leases() ? mode.withRuns(view.workerMode.runs()) : mode, caller, waitNanos);
     }
 
     private <R extends @Nullable Object> Caller<R> enter(FetchMode mode, Caller<R> caller, long waitNanos) {
@@ -469,13 +469,21 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
         return fetchAsync(mode, atLeastOne(max), Calls.nanos(wait), node.threads, leases::deliveries);
     }
 
-    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos) {
-        return fetchAsync(view.workerMode.asWorker(), max, waitNanos, Runnable::run, leases::deliveries);
+    /** See {@link io.raftqueue.internal.node.worker.WorkSource#lease}. */
+    CompletableFuture<Deliveries<T>> leaseFor(int max, long waitNanos, int runLength, boolean sequential) {
+        var caller = new Caller<>(handle.lifecycle, max, view.timeoutNanos, Runnable::run, leases::deliveries);
+        caller.limitRuns(runLength);
+        FetchMode mode = view.workerMode.asWorker();
+        return enter(isPipelined() && !sequential ? mode.withRuns(FetchMode.Runs.OF_GROUPS) : mode, caller, waitNanos);
+    }
+
+    boolean isPipelined() {
+        return view.workerMode.isPipelined();
     }
 
     CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos) {
         var caller = new Caller<>(handle.lifecycle, max, MAX_TIMEOUT.toNanos(), Runnable::run, leases::deliveries);
-        return enter(view.workerMode.asWorker(), caller, waitNanos);
+        return enter(view.workerMode.asWorker().withRuns(FetchMode.Runs.NONE), caller, waitNanos);
     }
 
     @Override
@@ -673,13 +681,23 @@ final class ReplicatedQueue<T> implements RaftQueue<T> {
                 new View(deadline.toNanos(), view.completionExecutor, view.workerMode, view.consumer, view.numbering));
     }
 
+    @Override
+    public RaftQueue<T> pipelined() {
+        FetchMode mode = view.workerMode.withRuns(FetchMode.Runs.SEQUENTIAL);
+        return with(new View(view.timeoutNanos, view.completionExecutor, mode, view.consumer, view.numbering));
+    }
+
     RaftQueue<T> withInlineCallbacks() {
         return with(new View(view.timeoutNanos, Runnable::run, view.workerMode, view.consumer, view.numbering));
     }
 
     RaftQueue<T> withWorkerLease(Duration lease) {
         return with(new View(
-                view.timeoutNanos, view.completionExecutor, FetchMode.lease(lease), view.consumer, view.numbering));
+                view.timeoutNanos,
+                view.completionExecutor,
+                FetchMode.lease(lease).withRuns(view.workerMode.runs()),
+                view.consumer,
+                view.numbering));
     }
 
     ReplicatedQueue<T> withConsumer(@Nullable String consumer) {

@@ -181,7 +181,10 @@ final class ReplicatedRawQueues implements RawQueues {
                 node.options.deadline().toNanos(),
                 Runnable::run,
                 messages -> messages.stream().map(this::received).toList());
-        node.consumers.enter(queue, mode.named(consumer).timestamped(), caller, wait.toNanos());
+        ReplicatedQueueStats stats = stats(queue);
+        boolean pipelined = stats != null && stats.settings().get(Setting.PIPELINED_RECEIVES) == 1;
+        FetchMode.Runs runs = pipelined ? FetchMode.Runs.OF_GROUPS : FetchMode.Runs.NONE;
+        node.consumers.enter(queue, mode.named(consumer).timestamped().withRuns(runs), caller, wait.toNanos());
         return caller;
     }
 

@@ -99,6 +99,11 @@ public final class PackedTable {
         return root == null ? null : search(root, key, hasSubkey ? Long.MIN_VALUE : 0, 0, null, 0);
     }
 
+    /** Returns the first row with at least this key and subkey. */
+    public @Nullable Row ceiling(long key, long subkey) {
+        return root == null ? null : search(root, key, subkey, 0, null, 0);
+    }
+
     @Nullable
     Row higher(Row row) {
         return root == null ? null : search(root, row.get(0), hasSubkey ? row.get(1) : 0, 1, null, 0);

@@ -61,6 +61,26 @@ public sealed interface DeliveryCommand extends Command {
     }
 
     /**
+     * How a lease forms {@linkplain LeasedRuns runs}.
+     *
+     * @param runLength the maximum number of messages of one group; 0 for no runs
+     * @param sequential whether the messages without a group form a run too
+     */
+    record Pipelining(int runLength, boolean sequential) {
+        public static final Pipelining NONE = new Pipelining(0, false);
+
+        public Pipelining {
+            if (runLength < (sequential ? 1 : 0)) {
+                throw new IllegalArgumentException("a run cannot have " + runLength + " messages");
+            }
+        }
+
+        public boolean isEnabled() {
+            return runLength > 0;
+        }
+    }
+
+    /**
      * Leases up to {@code max} ready messages from the head, and at least one if any is ready. They are invisible to
      * other consumers until the lease expires.
      *
@@ -82,7 +102,8 @@ public sealed interface DeliveryCommand extends Command {
             @Nullable String consumer,
             boolean multiRun,
             long epochMillis,
-            boolean forWorker)
+            boolean forWorker,
+            Pipelining pipelining)
             implements DeliveryCommand {
         /** A lease that expires in the same step. The delivery counts, and can be settled until the next one. */
         public static final long INSTANT = -1;
@@ -96,7 +117,7 @@ public sealed interface DeliveryCommand extends Command {
                 @Nullable String consumer,
                 boolean multiRun,
                 long epochMillis) {
-            this(queue, max, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis, false);
+            this(queue, max, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis, false, Pipelining.NONE);
         }
 
         public Lease(String queue, int max, long maxBytes, long leaseMillis, long secret, @Nullable String consumer) {
@@ -130,7 +151,16 @@ public sealed interface DeliveryCommand extends Command {
 
         public Lease withMax(int messages) {
             return new Lease(
-                    queue, messages, maxBytes, leaseMillis, secret, consumer, multiRun, epochMillis, forWorker);
+                    queue,
+                    messages,
+                    maxBytes,
+                    leaseMillis,
+                    secret,
+                    consumer,
+                    multiRun,
+                    epochMillis,
+                    forWorker,
+                    pipelining);
         }
 
         /** Returns this lease without the options of level 8, unless members of the given level know them. */
@@ -141,7 +171,7 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         private boolean hasLevel8Options() {
-            return forWorker;
+            return forWorker || pipelining.isEnabled();
         }
 
         private boolean hasOptions() {
@@ -160,6 +190,8 @@ public sealed interface DeliveryCommand extends Command {
         public void writeNumbers(LongConsumer out) {
             if (hasLevel8Options()) {
                 out.accept(forWorker ? 1 : 0);
+                out.accept(pipelining.runLength());
+                out.accept(pipelining.sequential() ? 1 : 0);
             }
             out.accept(max);
             out.accept(maxBytes);
@@ -188,14 +220,15 @@ public sealed interface DeliveryCommand extends Command {
         }
 
         static Lease readWithOptions(String queue, WireReader in, Bodies bodies) {
-            return readWithOptions(queue, in, false);
+            return readWithOptions(queue, in, false, Pipelining.NONE);
         }
 
         static Lease readWithOrder(String queue, WireReader in, Bodies bodies) {
-            return readWithOptions(queue, in, in.getFlag());
+            return readWithOptions(
+                    queue, in, in.getFlag(), new Pipelining(in.getSmallNumber("length of a run"), in.getFlag()));
         }
 
-        private static Lease readWithOptions(String queue, WireReader in, boolean forWorker) {
+        private static Lease readWithOptions(String queue, WireReader in, boolean forWorker, Pipelining pipelining) {
             int max = in.getSmallNumber("messages to lease");
             long maxBytes = in.getNumber("bytes to lease");
             long leaseMillis = in.getNumber("lease") - 1;
@@ -212,7 +245,8 @@ public sealed interface DeliveryCommand extends Command {
                     name.isEmpty() ? null : name,
                     multiRun,
                     epochMillis,
-                    forWorker);
+                    forWorker,
+                    pipelining);
         }
 
         @Override

@@ -3,7 +3,10 @@ package io.raftqueue.internal.queue;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -161,24 +164,41 @@ final class DeliveryRules {
 
     Result take(QueueData queue, Command.Take take, BatchContext batch) {
         List<Result> parts = new ArrayList<>(1);
-        fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, run -> parts.add(queue.take(run, batch)));
+        fetch(
+                queue,
+                take.max(),
+                take.maxBytes(),
+                take.multiRun(),
+                false,
+                null,
+                run -> parts.add(queue.take(run, batch)));
         return parts.isEmpty() ? queue.emptyTake() : Result.Runs.of(parts);
     }
 
     Result lease(QueueData queue, DeliveryCommand.Lease lease) {
         long millis = lease.leaseMillis() == 0 ? queue.setting(Setting.LEASE) : Math.max(0, lease.leaseMillis());
         int max = Math.min(lease.max(), freeLeases(queue));
-        List<Result> parts = new ArrayList<>(1);
-        List<TrackedMessage> ending = new ArrayList<>();
-        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.forWorker(), run -> {
+        LeasedRuns inRuns = lease.pipelining().isEnabled() ? new LeasedRuns(queue, lease.pipelining(), time) : null;
+        List<List<TrackedMessage>> fetched = new ArrayList<>(1);
+        fetch(queue, max, lease.maxBytes(), lease.multiRun(), lease.forWorker(), inRuns, run -> {
             List<TrackedMessage> messages = lease(queue, run, lease, time + millis);
-            Result.Leased part = leased(queue, messages, index, millis, lease.epochMillis() > 0);
-            parts.add(lease.forWorker() ? part.withExpirations(messages.get(0).expirations) : part);
-            if (millis == 0) {
-                ending.addAll(messages);
+            fetched.add(messages);
+            if (inRuns != null) {
+                inRuns.add(messages);
             }
         });
-        ending.forEach(message -> endInstantLease(queue, message)); // only now, or they would be leased again
+        List<Result> parts = new ArrayList<>(fetched.size());
+        for (List<TrackedMessage> messages : fetched) {
+            if (inRuns != null) {
+                inRuns.mark(messages);
+            }
+            TrackedMessage first = messages.get(0);
+            parts.add(leased(queue, messages, index, millis, lease.epochMillis() > 0)
+                    .withOrder(lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED, first.runEnd));
+            if (millis == 0) { // only now, or they would be leased again
+                messages.forEach(message -> endInstantLease(queue, message));
+            }
+        }
         return parts.isEmpty() ? emptyLease(queue.uid()) : Result.Runs.of(parts);
     }
 
@@ -204,6 +224,7 @@ final class DeliveryRules {
      * delivery count, so that a message that has failed before does not share a batch with new ones.
      *
      * @param mixesRedeliveries whether the counts of messages that have failed before may differ
+     * @param inRuns selects the messages of a pipelined lease; otherwise null
      */
     private void fetch(
             QueueData queue,
@@ -211,6 +232,7 @@ final class DeliveryRules {
             long maxBytes,
             boolean multiRun,
             boolean mixesRedeliveries,
+            @Nullable LeasedRuns inRuns,
             Consumer<HeadRun> remove) {
         TokenBucket rateLimit = queue.rateLimit();
         int messagesLeft = max;
@@ -221,11 +243,14 @@ final class DeliveryRules {
         long bytesLeft = maxBytes;
         int deliveries = 0;
         for (int runs = 0; mayDeliver(queue) && messagesLeft > 0; runs++) {
-            HeadRun run = queue.headRun(messagesLeft, bytesLeft, time);
-            boolean alike =
-                    run.deliveries() == deliveries || (mixesRedeliveries && run.deliveries() > 0 && deliveries > 0);
-            boolean follows = alike && (maxBytes == 0 || run.maxBytes() <= bytesLeft);
-            if (run.count() == 0 || (runs > 0 && !follows)) {
+            HeadRun run = inRuns == null ? null : inRuns.continuation();
+            long room = maxBytes == 0 ? Long.MAX_VALUE : bytesLeft;
+            if (run == null || !mayFollow(run, deliveries, mixesRedeliveries, room)) {
+                run = inRuns == null
+                        ? queue.headRun(messagesLeft, bytesLeft, time)
+                        : inRuns.head(messagesLeft, bytesLeft);
+            }
+            if (run.count() == 0 || (runs > 0 && !mayFollow(run, deliveries, mixesRedeliveries, room))) {
                 return;
             }
             deliveries = run.deliveries();
@@ -242,6 +267,11 @@ final class DeliveryRules {
                 return;
             }
         }
+    }
+
+    private static boolean mayFollow(HeadRun run, int deliveries, boolean mixesRedeliveries, long room) {
+        boolean alike = run.deliveries() == deliveries || (mixesRedeliveries && run.deliveries() > 0 && deliveries > 0);
+        return alike && run.maxBytes() <= room;
     }
 
     private List<TrackedMessage> lease(QueueData queue, HeadRun run, DeliveryCommand.Lease lease, long until) {
@@ -309,7 +339,7 @@ final class DeliveryRules {
         }
         Result.Leased open =
                 leased(queue, run, leased.entry(), leased.leaseMillis(), leased.firstDeliveredAtMillis() > 0);
-        return run.isEmpty() ? open : open.withExpirations(leased.expirations());
+        return run.isEmpty() ? open : open.withOrder(leased.expirations(), leased.runEnd());
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {
@@ -321,6 +351,7 @@ final class DeliveryRules {
         message.deliveries++;
         message.entry = index;
         message.fenced = false;
+        message.runEnd = 0;
         message.holder = node;
     }
 
@@ -377,7 +408,8 @@ final class DeliveryRules {
      * @param slot the batch slot of the error text, if any
      */
     Result nack(QueueData queue, DeliveryCommand.Nack nack, int slot) {
-        return settle(nack.deliveries(), delivery -> {
+        List<RunPosition> broken = new ArrayList<>(0);
+        Result result = settle(nack.deliveries(), delivery -> {
             TrackedMessage message = find(queue, delivery);
             if (message == null) {
                 return wasNacked(queue, delivery, nack.nackType());
@@ -386,10 +418,41 @@ final class DeliveryRules {
                 countFailure(queue, message);
                 message.expirations = 0;
             }
+            if (nack.nackType() != NackType.REJECT && message.runEnd > message.id) {
+                broken.add(new RunPosition(message));
+            }
             // Allowed even after the lease has expired, until the message is redelivered.
             endDelivery(queue, message, nack, slot);
             return true;
         });
+        // Only now, because the command may itself settle later messages. One pass per run is enough.
+        Set<List<Long>> visited = new LinkedHashSet<>();
+        broken.sort(Comparator.comparingLong(RunPosition::id));
+        for (RunPosition position : broken) {
+            if (visited.add(List.of(position.entry(), position.runEnd()))) {
+                releaseAfter(queue, position);
+            }
+        }
+        return result;
+    }
+
+    /** Where a delivery was in its run, which the message forgets when the delivery ends. */
+    private record RunPosition(long id, long entry, long runEnd) {
+        RunPosition(TrackedMessage message) {
+            this(message.id, message.entry, message.runEnd);
+        }
+    }
+
+    /** Releases the rest of a run, so that none of it is acknowledged ahead of a message that returns. */
+    private void releaseAfter(QueueData queue, RunPosition position) {
+        for (TrackedMessage message : LeasedRuns.after(queue, position.id(), position.entry(), position.runEnd())) {
+            if (message.purged) {
+                purge(queue, message);
+            } else {
+                uncount(message);
+                makeReady(queue, message);
+            }
+        }
     }
 
     private void endDelivery(QueueData queue, TrackedMessage message, DeliveryCommand.Nack nack, int slot) {
@@ -438,7 +501,10 @@ final class DeliveryRules {
         return settle(extend.deliveries(), delivery -> {
             TrackedMessage message = find(queue, delivery);
             boolean held = message != null && message.state == StoredState.LEASED;
-            if (message == null || !(held || (message.available && !message.hasExpired(time)))) {
+            if (message == null
+                    || !(held
+                            || ((message.available || LeasedRuns.isNextInRun(queue, message))
+                                    && !message.hasExpired(time)))) {
                 // The lease has expired, and since then the message has expired or another in its group has been
                 // leased.
                 return false;
@@ -496,6 +562,7 @@ final class DeliveryRules {
         if (message == null || message.state == StoredState.READY || message.state.isDead()) {
             return new Result.Requeued(0);
         }
+        var position = new RunPosition(message);
         if (message.state == StoredState.LEASED) {
             // Without the fence, the worker's next extension would renew the lease.
             uncount(message);
@@ -505,6 +572,7 @@ final class DeliveryRules {
         } else {
             makeReady(queue, message);
         }
+        releaseAfter(queue, position);
         return new Result.Requeued(1);
     }
 

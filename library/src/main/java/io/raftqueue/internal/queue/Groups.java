@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The ids of one queue's grouped messages, excluding dead letters. Each group has a head, for which its other messages
- * wait: the leased message, or else the oldest. Only a head can be available.
+ * wait: the last leased message, or else the oldest. Only a head can be available.
  */
 final class Groups {
     /** Rows of group and id. The id of a leased message is negated, so that it comes first. */
@@ -30,6 +30,12 @@ final class Groups {
     long head(long group) {
         Row first = members.ceiling(group);
         return first == null || first.get(0) != group ? 0 : Math.abs(first.get(1));
+    }
+
+    /** Returns the id of the group's oldest message that is not leased, or 0. */
+    long firstUnleased(long group) {
+        Row first = members.ceiling(group, 1);
+        return first == null || first.get(0) != group ? 0 : first.get(1);
     }
 
     /** Records a change of one message of a group. Either side is null if the message is not in the group then. */

@@ -56,7 +56,11 @@ final class MessageTable {
     private static final int NAME_HIGH = 17;
     private static final int NAME_LOW = 18;
     private static final int FIRST_DELIVERY = 19;
-    private static final int COLUMNS = 20;
+
+    /** The distance to the end of the run plus 1, or 0. */
+    private static final int RUN_END = 20;
+
+    private static final int COLUMNS = 21;
 
     // Flags. Those that vary most come first, so that the column usually takes one byte.
     private static final int STATE_MASK = 7;
@@ -272,6 +276,7 @@ final class MessageTable {
         row[NAME_HIGH] = name == null ? 0 : name.getMostSignificantBits();
         row[NAME_LOW] = name == null ? 0 : name.getLeastSignificantBits();
         row[FIRST_DELIVERY] = message.firstDeliveredAtMillis;
+        row[RUN_END] = message.runEnd == 0 ? 0 : message.runEnd - message.id + 1;
         return row;
     }
 
@@ -309,6 +314,8 @@ final class MessageTable {
         message.errorBody = row.get(ERROR_BODY);
         message.errorBytes = (int) row.get(ERROR_BYTES);
         message.firstDeliveredAtMillis = row.get(FIRST_DELIVERY);
+        long toRunEnd = row.get(RUN_END);
+        message.runEnd = toRunEnd == 0 ? 0 : id + toRunEnd - 1;
         return message;
     }
 }

@@ -52,6 +52,7 @@ public sealed interface Result {
      * @param leaseMillis the lease duration, measured from the time of that entry
      * @param firstDeliveredAtMillis see {@link DeliveryCommand.Lease#epochMillis}; 0 if the command had none
      * @param expirations how many leases of each message had expired in a row, or {@link #NOT_REPORTED}
+     * @param runEnd the last id of the {@linkplain LeasedRuns run} that they belong to, or 0
      */
     record Leased(
             long queueUid,
@@ -63,7 +64,8 @@ public sealed interface Result {
             long entry,
             long leaseMillis,
             long firstDeliveredAtMillis,
-            int expirations)
+            int expirations,
+            long runEnd)
             implements Result {
         /** The lease was not {@linkplain DeliveryCommand.Lease#forWorker for a worker}. */
         public static final int NOT_REPORTED = -1;
@@ -88,7 +90,8 @@ public sealed interface Result {
                     entry,
                     leaseMillis,
                     firstDeliveredAtMillis,
-                    NOT_REPORTED);
+                    NOT_REPORTED,
+                    0);
         }
 
         public Leased(
@@ -115,7 +118,8 @@ public sealed interface Result {
                     entry,
                     leaseMillis,
                     firstDeliveredAtMillis,
-                    expirations);
+                    expirations,
+                    runEnd);
         }
 
         public Leased withQueueUid(long uid) {
@@ -129,10 +133,11 @@ public sealed interface Result {
                     entry,
                     leaseMillis,
                     firstDeliveredAtMillis,
-                    expirations);
+                    expirations,
+                    runEnd);
         }
 
-        Leased withExpirations(int reported) {
+        Leased withOrder(int reported, long lastOfRun) {
             return new Leased(
                     queueUid,
                     firstId,
@@ -143,7 +148,8 @@ public sealed interface Result {
                     entry,
                     leaseMillis,
                     firstDeliveredAtMillis,
-                    reported);
+                    reported,
+                    lastOfRun);
         }
     }
 

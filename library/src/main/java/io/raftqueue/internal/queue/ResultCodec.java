@@ -161,7 +161,8 @@ public final class ResultCodec {
     private static int tag(Result result) {
         if (result instanceof Result.Refused refused && refused.at() >= 0) {
             return REFUSED_MESSAGE;
-        } else if (result instanceof Result.Leased leased && leased.expirations() != Result.Leased.NOT_REPORTED) {
+        } else if (result instanceof Result.Leased leased
+                && (leased.expirations() != Result.Leased.NOT_REPORTED || leased.runEnd() > 0)) {
             return LEASED_WITH_ORDER;
         } else if (result instanceof Result.Leased leased && leased.firstDeliveredAtMillis() > 0) {
             return LEASED_WITH_TIME;
@@ -213,12 +214,17 @@ public final class ResultCodec {
     }
 
     private static void writeLeasedWithOrder(Result.Leased leased, WireWriter out) {
-        writeLeased(leased, out.putVarint(leased.expirations() + 1).putVarint(leased.firstDeliveredAtMillis()));
+        writeLeased(
+                leased,
+                out.putVarint(leased.expirations() + 1)
+                        .putVarint(leased.runEnd())
+                        .putVarint(leased.firstDeliveredAtMillis()));
     }
 
     private static Result.Leased readLeasedWithOrder(WireReader in) {
         int expirations = (int) in.getVarint(0, TrackedMessage.MAX_EXPIRATIONS + 1, "number of expired leases") - 1;
-        return readLeased(in, in.getNumber("time of the first delivery")).withExpirations(expirations);
+        long runEnd = in.getNumber("end of a run");
+        return readLeased(in, in.getNumber("time of the first delivery")).withOrder(expirations, runEnd);
     }
 
     private static void writeRuns(Result.Runs runs, WireWriter out) {

@@ -49,7 +49,9 @@ public enum Setting {
     /** The maximum payload bytes of a new message; 0 if only the limits of the nodes apply. */
     MAX_MESSAGE_BYTES(15, 7, 0, Integer.MAX_VALUE, 0),
     /** 1 for an SQS FIFO queue, whose {@link #DELAY} also applies to groups. Fixed when the queue is created. */
-    FIFO(16, 7, 0, 1, 0);
+    FIFO(16, 7, 0, 1, 0),
+    /** 1 if SQS receives lease {@linkplain LeasedRuns runs} of groups. */
+    PIPELINED_RECEIVES(17, 8, 0, 1, 0);
 
     private static final int LOW_DELIVERY_LIMIT = 3;
 

@@ -60,6 +60,9 @@ final class TrackedMessage {
     /** Whether the latest delivery was released, so that the next one is no redelivery. */
     boolean released;
 
+    /** The last id of the {@linkplain LeasedRuns run} of the latest delivery, while that can be settled; otherwise 0. */
+    long runEnd;
+
     /** The member that last leased the message. */
     @Nullable
     UUID holder;
@@ -113,6 +116,7 @@ final class TrackedMessage {
     /** Invalidates the receipt of the latest delivery. */
     void fence() {
         fenced = true;
+        runEnd = 0;
         consumer = null;
     }
 

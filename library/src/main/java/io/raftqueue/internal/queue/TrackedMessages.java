@@ -133,6 +133,12 @@ final class TrackedMessages {
         return message.state == StoredState.READY && !message.available ? groups.head(message.group) : 0;
     }
 
+    /** Returns the oldest message of a group that is not leased, or null. */
+    @Nullable
+    TrackedMessage nextInGroup(long group) {
+        return live.find(groups.firstUnleased(group));
+    }
+
     /** Returns the ready message with the lowest id, whether it is available or blocked, or null. */
     @Nullable
     TrackedMessage oldestReady() {

@@ -40,6 +40,7 @@ final class TrackedMessagesCodec {
     // From level 8 on.
     private static final int RELEASED = 1 << 18;
     private static final int EXPIRATIONS = 1 << 19;
+    private static final int IN_RUN = 1 << 20;
 
     private TrackedMessagesCodec() {}
 
@@ -93,7 +94,8 @@ final class TrackedMessagesCodec {
                     | (message.lostName ? LOST_NAME : 0)
                     | (message.firstDeliveredAtMillis > 0 ? FIRST_DELIVERY : 0)
                     | (message.released ? RELEASED : 0)
-                    | (message.expirations > 0 ? EXPIRATIONS : 0));
+                    | (message.expirations > 0 ? EXPIRATIONS : 0)
+                    | (message.runEnd > 0 ? IN_RUN : 0));
             if (!inPlace) {
                 out.putVarint(message.body);
             }
@@ -126,6 +128,9 @@ final class TrackedMessagesCodec {
             writeScheduling(message, out);
             if (message.expirations > 0) {
                 out.putByte(message.expirations);
+            }
+            if (message.runEnd > 0) {
+                out.putVarint(message.runEnd - message.id);
             }
             previous = message;
         }
@@ -211,7 +216,7 @@ final class TrackedMessagesCodec {
         List<UUID> holders = readHolders(in);
         var used = new TreeSet<UUID>();
         boolean level7 = level >= CommandCodec.LEVEL_7;
-        int lastFlag = level >= CommandCodec.LEVEL_8 ? EXPIRATIONS : level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
+        int lastFlag = level >= CommandCodec.LEVEL_8 ? IN_RUN : level7 ? FIRST_DELIVERY : OWN_TIME_TO_LIVE;
         List<String> consumers = level7 ? readConsumers(in) : List.of();
         var usedConsumers = new TreeSet<String>();
         int count = in.getCount(0, Integer.MAX_VALUE, 4, "number of tracked messages");
@@ -278,6 +283,9 @@ final class TrackedMessagesCodec {
             message.released = (flags & RELEASED) != 0;
             if ((flags & EXPIRATIONS) != 0) {
                 message.expirations = (int) in.getVarint(1, TrackedMessage.MAX_EXPIRATIONS, "number of expired leases");
+            }
+            if ((flags & IN_RUN) != 0) {
+                message.runEnd = id + in.getVarint(0, endId - 1 - id, "distance to the end of a run");
             }
             messages.add(message);
             previousId = id;

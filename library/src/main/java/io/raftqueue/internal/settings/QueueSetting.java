@@ -116,7 +116,12 @@ public record QueueSetting(
                             Setting.MAX_MESSAGE_BYTES,
                             Kind.BYTES,
                             "Larger payloads are rejected. 0 means the limit of the node.")
-                    .importLast());
+                    .importLast(),
+            of(
+                    "pipelinedReceives",
+                    Setting.PIPELINED_RECEIVES,
+                    Kind.FLAG,
+                    "An SQS receive may return several messages of a group."));
 
     private static final int MAX_QUOTE_LENGTH = 60;
 

@@ -17,6 +17,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -24,8 +25,8 @@ import org.junit.jupiter.api.Timeout;
 /** How a client waits for messages: with a lease inside the waiting request, or with one signal for many queues. */
 @Timeout(60)
 class ClientWaitingTest {
-    /** The end of the headers, the version, no cluster id, and the kind of the request. */
-    private static final String AWAIT_LEASE = "\r\n\r\n\2\0\10";
+    /** The end of the headers, the version, no cluster id, and either kind of request. */
+    private static final Pattern AWAIT_LEASE = Pattern.compile("\r\n\r\n\2\0[\10\13]");
 
     private static final String APPLY = "\r\n\r\n\2\0\1";
     private static final Duration LONG = Duration.ofHours(1);
@@ -48,14 +49,16 @@ class ClientWaitingTest {
         fixture.close();
     }
 
-    private static boolean is(String kind, byte[] request) {
-        return new String(request, StandardCharsets.ISO_8859_1).contains(kind);
+    private static boolean isWaitingLease(byte[] request) {
+        return AWAIT_LEASE
+                .matcher(new String(request, StandardCharsets.ISO_8859_1))
+                .find();
     }
 
     /** Like HAProxy by default, this does not tell the node when the client disconnects. */
     private byte[] forward(int connection, byte[] request) throws IOException {
-        waits.addAndGet(is(AWAIT_LEASE, request) ? 1 : 0);
-        writes.addAndGet(is(APPLY, request) ? 1 : 0);
+        waits.addAndGet(isWaitingLease(request) ? 1 : 0);
+        writes.addAndGet(new String(request, StandardCharsets.ISO_8859_1).contains(APPLY) ? 1 : 0);
         return StubServer.forward(http.address(), request);
     }
 
@@ -79,7 +82,7 @@ class ClientWaitingTest {
     void lostResponseIsRecoveredWithoutASecondDelivery() {
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            return is(AWAIT_LEASE, request) ? StubServer.proxyResponse(502) : response;
+            return isWaitingLease(request) ? StubServer.proxyResponse(502) : response;
         };
         var delivery = orders.leaseAsync(1, LONG);
         awaitWaitingOnTheNode();
@@ -93,7 +96,7 @@ class ClientWaitingTest {
         var staleWaitEnded = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            if (is(AWAIT_LEASE, request)) {
+            if (isWaitingLease(request)) {
                 staleWaitEnded.complete(null);
             }
             return response;
@@ -115,7 +118,7 @@ class ClientWaitingTest {
         var closed = new CompletableFuture<Void>();
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            if (is(AWAIT_LEASE, request)) {
+            if (isWaitingLease(request)) {
                 leased.complete(null);
                 closed.join();
             }
@@ -139,7 +142,7 @@ class ClientWaitingTest {
         var leasedAtResponse = new CompletableFuture<Long>();
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
-            if (is(AWAIT_LEASE, request)) {
+            if (isWaitingLease(request)) {
                 leasedAtResponse.complete(fixture.node.queueStats("orders").leased());
             }
             return response;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
+import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
 import io.raftqueue.internal.queue.Result.SendOutcome;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
@@ -181,7 +182,11 @@ class GoldenCommandsTest {
                 "settle-any-delivery",
                 batch(8, new DeliveryCommand.SettleAnyDelivery("orders", 5, List.of(new Delivery(300, 77)), -1)));
         batches.put("extend-expiry", batch(8, new ExtendExpiry("orders", 60_000, 120_000, 5)));
-        batches.put("lease-with-order", batch(8, new DeliveryCommand.Lease("orders", 8, 9, 0, 10, "w", true, 0, true)));
+        batches.put(
+                "lease-with-order",
+                batch(
+                        8,
+                        new DeliveryCommand.Lease("orders", 8, 9, 0, 10, "w", true, 0, true, new Pipelining(4, true))));
         assertPinned("/golden/commands-v8.txt", batches);
     }
 
@@ -349,7 +354,7 @@ class GoldenCommandsTest {
                 List.of(new Result.Runs(List.of(
                         new Result.Leased(5, 300, 1, 5, 300, 2, 77, 0, MAY_2022),
                         new Result.Leased(5, 7, 1, 5, 7, 2, 77, 0)))));
-        lists.put("leased-with-order", List.of(new Result.Leased(5, 300, 1, 5, 300, 3, 77, 0, 0, 2)));
+        lists.put("leased-with-order", List.of(new Result.Leased(5, 300, 1, 5, 300, 3, 77, 0, 0, 2, 302)));
         lists.put(
                 "outcomes",
                 List.of(new Result.Outcomes(List.of(

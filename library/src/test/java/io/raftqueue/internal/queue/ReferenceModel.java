@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.DeliveryCommand.Delivery;
 import io.raftqueue.internal.queue.DeliveryCommand.NackType;
+import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.queue.Result.Refusal;
 import io.raftqueue.internal.queue.Result.SendOutcome;
 import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
@@ -73,6 +74,10 @@ final class ReferenceModel {
 
         boolean receiptValid;
         boolean released;
+
+        /** The messages of the run of its latest delivery, if it has one. */
+        List<Message> run = List.of();
+
         int expirations;
         boolean purged;
 
@@ -181,9 +186,28 @@ final class ReferenceModel {
             return in(state -> !state.isDead()).stream()
                     .filter(other -> message.content.group().equals(other.content.group()))
                     .min(Comparator.comparing((Message other) -> other.state != StoredState.LEASED)
-                            .thenComparing(other -> other.id))
+                            .thenComparing(other -> other.state == StoredState.LEASED ? -other.id : other.id))
                     .orElseThrow()
                     .id;
+        }
+
+        /** Returns the oldest message in the group of this one that is neither leased nor dead, or null. */
+        Message nextInGroup(Message message) {
+            return in(state -> state == StoredState.READY || state == StoredState.DELAYED).stream()
+                    .filter(other -> other.content.group() != null
+                            && other.content.group().equals(message.content.group()))
+                    .findFirst()
+                    .orElse(null);
+        }
+
+        /** Whether a message is next behind the leased part of its run. */
+        boolean continuesRun(Message message) {
+            Message previous = messages.get(blockedBy(message));
+            return previous != null
+                    && previous.state == StoredState.LEASED
+                    && previous.entry == message.entry
+                    && message.run.contains(previous)
+                    && nextInGroup(message) == message;
         }
 
         List<Message> ready() {
@@ -414,7 +438,8 @@ final class ReferenceModel {
                 leased.entry(),
                 leased.leaseMillis(),
                 leased.firstDeliveredAtMillis() > 0 ? head.firstDeliveredAt : 0,
-                leased.expirations());
+                leased.expirations(),
+                leased.runEnd());
     }
 
     Result apply(Command command) {
@@ -608,7 +633,8 @@ final class ReferenceModel {
 
     private boolean extend(ModelQueue queue, DeliveryCommand.Extend extend, Message message) {
         boolean leased = message != null && message.state == StoredState.LEASED;
-        if (message == null || !(leased || (queue.isAvailable(message) && !hasExpired(message)))) {
+        if (message == null
+                || !(leased || ((queue.isAvailable(message) || queue.continuesRun(message)) && !hasExpired(message)))) {
             return false;
         }
         if (extend.exact() && extend.leaseMillis() == 0) {
@@ -629,6 +655,18 @@ final class ReferenceModel {
     private static void countExpiry(ModelQueue queue, Message message) {
         queue.failed++;
         message.expirations = Math.min(message.expirations + 1, Math.min(message.deliveries, 7));
+    }
+
+    private void releaseRestOfRun(ModelQueue queue, Message returned) {
+        for (Message later : returned.run) {
+            if (later.id > returned.id
+                    && later.run == returned.run
+                    && later.receiptValid
+                    && queue.messages.get(later.id) == later) {
+                uncount(later);
+                end(queue, later, false);
+            }
+        }
     }
 
     private static void uncount(Message message) {
@@ -668,7 +706,15 @@ final class ReferenceModel {
         } else if (command instanceof ExtendExpiry extension) {
             return extendExpiry(queue, extension);
         } else if (command instanceof DeliveryCommand.Nack nack) {
-            return settle(queue, nack.queueUid(), nack.deliveries(), delivery -> nack(queue, nack, delivery));
+            List<Message> returned = nack.deliveries().stream()
+                    .map(delivery -> held(queue, delivery))
+                    .filter(Objects::nonNull)
+                    .toList();
+            Result result = settle(queue, nack.queueUid(), nack.deliveries(), delivery -> nack(queue, nack, delivery));
+            if (nack.queueUid() == queue.uid && nack.nackType() != NackType.REJECT) {
+                returned.forEach(message -> releaseRestOfRun(queue, message));
+            }
+            return result;
         } else if (command instanceof DeliveryCommand.Extend extend) {
             return settle(
                     queue,
@@ -785,10 +831,14 @@ final class ReferenceModel {
         if (message == null || !(message.state == StoredState.LEASED || message.state == StoredState.DELAYED)) {
             return new Result.Requeued(0);
         }
-        if (message.state == StoredState.LEASED) {
+        boolean leased = message.state == StoredState.LEASED;
+        if (leased) {
             uncount(message);
         }
         end(queue, message, false);
+        if (leased) {
+            releaseRestOfRun(queue, message);
+        }
         return new Result.Requeued(1);
     }
 
@@ -1221,14 +1271,23 @@ final class ReferenceModel {
             long maxBytes,
             boolean multiRun,
             boolean forWorker,
+            Pipelining pipelining,
             Function<List<Message>, Result> deliver) {
         List<Result> parts = new ArrayList<>();
         long messagesLeft = Math.max(0, Math.min(max, queue.tokens()));
         long bytesLeft = maxBytes == 0 ? Long.MAX_VALUE : maxBytes;
         int deliveries = 0;
+        List<Message> delivered = new ArrayList<>();
         do {
             removeUndeliverableHeads(queue);
             List<Message> run = head(queue, (int) messagesLeft, bytesLeft);
+            if (pipelining.isEnabled() && messagesLeft > 0) {
+                Message next = continuation(queue, delivered, pipelining.runLength());
+                boolean fits = next != null
+                        && next.content.size() <= bytesLeft
+                        && (forWorker ? Math.min(1, next.deliveries) : next.deliveries) == deliveries;
+                run = fits ? List.of(next) : startOfRun(run, delivered, pipelining.sequential());
+            }
             bytesLeft -=
                     run.stream().mapToLong(message -> message.content.size()).sum();
             if (run.isEmpty()) {
@@ -1241,13 +1300,40 @@ final class ReferenceModel {
             deliveries = kind;
             messagesLeft -= run.size();
             queue.credit -= run.size() * queue.setting(Setting.RATE_PERIOD);
+            delivered.addAll(run);
             parts.add(deliver.apply(run));
         } while (multiRun && messagesLeft > 0 && bytesLeft > 0);
         return parts;
     }
 
+    /** Returns the message that may follow the last delivered one in the run of its group, or null. */
+    private Message continuation(ModelQueue queue, List<Message> delivered, int runLength) {
+        Message next = delivered.isEmpty() ? null : queue.nextInGroup(delivered.get(delivered.size() - 1));
+        boolean continues = next != null
+                && next.state == StoredState.READY
+                && !hasExpired(next)
+                && !isExhausted(queue, next)
+                && delivered.stream()
+                                .filter(each -> next.content.group().equals(each.content.group()))
+                                .count()
+                        < runLength;
+        return continues ? next : null;
+    }
+
+    private static List<Message> startOfRun(List<Message> head, List<Message> delivered, boolean sequential) {
+        if (!head.isEmpty() && head.get(0).content.group() != null) {
+            return head.subList(0, 1);
+        }
+        return head.stream()
+                .takeWhile(message -> message.content.group() == null
+                        && !(sequential
+                                && delivered.stream()
+                                        .anyMatch(each -> each.content.group() == null && each.id > message.id)))
+                .toList();
+    }
+
     private Result take(ModelQueue queue, Command.Take take) {
-        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, run -> {
+        List<Result> parts = fetch(queue, take.max(), take.maxBytes(), take.multiRun(), false, Pipelining.NONE, run -> {
             run.forEach(message -> {
                 queue.messages.remove(message.id);
                 queue.returnable.put(message.id, message);
@@ -1268,10 +1354,12 @@ final class ReferenceModel {
                 lease.maxBytes(),
                 lease.multiRun(),
                 lease.forWorker(),
+                lease.pipelining(),
                 run -> {
                     for (Message message : run) {
                         queue.redelivered += message.entry > 0 && !message.released ? 1 : 0;
                         message.released = false;
+                        message.run = List.of();
                         message.state = StoredState.LEASED;
                         message.until = time + millis;
                         message.deliveries++;
@@ -1294,8 +1382,23 @@ final class ReferenceModel {
                             index,
                             millis,
                             lease.epochMillis() == 0 ? 0 : first.firstDeliveredAt,
-                            lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED);
+                            lease.forWorker() ? first.expirations : Result.Leased.NOT_REPORTED,
+                            0);
                 });
+        Map<String, List<Message>> runs = new HashMap<>();
+        for (Message message : all) {
+            if (message.content.group() == null
+                    ? lease.pipelining().sequential()
+                    : lease.pipelining().isEnabled()) {
+                message.run = runs.computeIfAbsent(message.content.group(), group -> new ArrayList<>());
+                message.run.add(message);
+            }
+        }
+        parts.replaceAll(part -> {
+            var leased = (Result.Leased) part;
+            List<Message> run = queue.messages.get(leased.firstId()).run;
+            return leased.withOrder(leased.expirations(), run.isEmpty() ? 0 : run.get(run.size() - 1).id);
+        });
         if (millis == 0) {
             all.forEach(message -> endNow(queue, message, queue.deadLetterQueue == null));
         }

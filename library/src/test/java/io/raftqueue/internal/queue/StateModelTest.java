@@ -2,6 +2,7 @@ package io.raftqueue.internal.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.queue.ReferenceModel.InjectedBug;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.MalformedBytesException;
@@ -603,7 +604,8 @@ class StateModelTest {
                             null,
                             true,
                             random.nextInt(2) * time(),
-                            index % 3 > 0);
+                            index % 3 > 0,
+                            index % 2 == 0 ? Pipelining.NONE : new Pipelining(1 + (int) (index % 5), index % 4 == 1));
                 case 15 -> setLease(queue, deliveries(queue), random.nextInt(3) * 100L);
                 case 16, 17 -> nack(queue);
                 case 18 ->

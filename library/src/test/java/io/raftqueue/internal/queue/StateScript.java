@@ -1,6 +1,7 @@
 package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.ConfigureOptions.Precondition;
+import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.text.ReservedHeaders;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -184,7 +185,21 @@ final class StateScript implements Changes {
                         words.length > 3 ? 1_000 * Long.parseLong(words[3]) : 0,
                         7,
                         words.length > 4 ? words[4] : null);
-            case "work" -> new DeliveryCommand.Lease(queue, Integer.parseInt(words[2]), 0, 0, 7, null, true, 0, true);
+            case "work" ->
+                new DeliveryCommand.Lease(
+                        queue, Integer.parseInt(words[2]), 0, 0, 7, null, true, 0, true, Pipelining.NONE);
+            case "runs" ->
+                new DeliveryCommand.Lease(
+                        queue,
+                        Integer.parseInt(words[2]),
+                        0,
+                        0,
+                        7,
+                        null,
+                        true,
+                        0,
+                        false,
+                        new Pipelining(Integer.parseInt(words[3]), words.length > 4));
             case "takeruns" ->
                 new Command.Take(
                         queue, Integer.parseInt(words[2]), words.length > 3 ? Long.parseLong(words[3]) : 0, true);
@@ -473,6 +488,7 @@ final class StateScript implements Changes {
         }
         return "leased " + String.join(" ", texts) + " for " + leased.leaseMillis() / 1_000 + " s, delivery "
                 + leased.deliveryCount() + (leased.expirations() > 0 ? ", " + leased.expirations() + " expired" : "")
+                + (leased.runEnd() > 0 ? ", run to " + leased.runEnd() : "")
                 + (leased.firstDeliveredAtMillis() == 0 ? "" : ", first at " + leased.firstDeliveredAtMillis() / 1_000);
     }
 

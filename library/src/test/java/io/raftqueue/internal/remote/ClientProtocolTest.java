@@ -7,6 +7,7 @@ import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.DeliveryCommand.Pipelining;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.remote.ClientRequest.Envelope;
 import io.raftqueue.internal.remote.ClientRequest.Watch;
@@ -64,8 +65,12 @@ class ClientProtocolTest {
                                 2,
                                 null,
                                 new ClientRequest.AwaitLease(
-                                        7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0, true), 5)),
-                        "02 00 0b 05 08 0000000000000000 0000000000000007 00 03 00 01 27 0171 01 08 09 01 0a 01 00 0177"),
+                                        7,
+                                        3,
+                                        new DeliveryCommand.Lease(
+                                                "q", 8, 9, 0, 10, "w", true, 0, true, new Pipelining(4, false)),
+                                        5)),
+                        "02 00 0b 05 08 0000000000000000 0000000000000007 00 03 00 01 27 0171 01 04 00 08 09 01 0a 01 00 0177"),
                 Arguments.of(
                         new Envelope(2, null, new ClientRequest.Select("q", new Selection.Named("n"))),
                         "02 00 09 0171 016e"),

@@ -71,9 +71,11 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> lease(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "max", "wait", "lease", "consumer", PayloadMode.PARAMETER);
+        Duration timeout =
+                TimeParameters.timeout(call, "max", "wait", "lease", "consumer", "pipelined", PayloadMode.PARAMETER);
         PayloadMode mode = PayloadMode.of(call.uri());
         Duration lease = call.uri().duration("lease", TimeLimits.MIN_LEASE, TimeLimits.MAX_LEASE, Duration.ZERO);
+        boolean pipelined = call.uri().flag("pipelined");
         String consumer = call.uri().parameter("consumer");
         if (consumer != null && !ConsumerName.isValid(consumer)) {
             throw Problem.MALFORMED.reject("consumer is " + Uri.abbreviate(consumer) + ": it must have 1 to "
@@ -84,7 +86,7 @@ record DeliveryRoutes(RaftNode node, QueueRoutes queues) {
                         timeout,
                         (queue, max, time) -> {
                             RaftQueue<EncodedMessage> named =
-                                    RequestViews.of(node).withConsumer(queue, consumer);
+                                    RequestViews.of(node).withConsumer(pipelined ? queue.pipelined() : queue, consumer);
                             return lease.isZero() ? named.leaseAsync(max, time) : named.leaseAsync(max, time, lease);
                         },
                         leased -> release(call, queues.queue(call, RELEASE_TIMEOUT), leased.all()),

@@ -173,9 +173,13 @@ final class AttributeChange {
         return new Change(settings, deadLetterQueue, putLabels, removeLabels);
     }
 
-    Change toCreation(Map<String, String> otherLabels) {
+    /** @param pipelines whether all members can lease runs, which a FIFO queue then uses as Amazon's does */
+    Change toCreation(Map<String, String> otherLabels, boolean pipelines) {
         var all = new EnumMap<>(DEFAULTS);
         all.putAll(fifo ? FIFO_DEFAULTS : Map.of());
+        if (fifo && pipelines) {
+            all.put(Setting.PIPELINED_RECEIVES, 1L);
+        }
         all.putAll(settings);
         var labels = new HashMap<>(putLabels);
         labels.putAll(otherLabels);

@@ -44,7 +44,7 @@ final class QueueActions {
             if (request.hasLevel8()) { // an older member would ignore it, and report other message IDs
                 labels.put(QueueMetadata.ID_SALT, Identifiers.newIdSalt());
             }
-            return asAttributeErrors(request.queues().create(name, change.toCreation(labels)))
+            return asAttributeErrors(request.queues().create(name, change.toCreation(labels, request.hasLevel8())))
                     .thenAccept(created -> {
                         if (!created) {
                             compare(change, request.known(name));

@@ -23,6 +23,9 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
     /** The maximum number of messages. */
     final int max;
 
+    /** The maximum number of messages of one group, if it leases runs. */
+    int runLength;
+
     /** The timeout for the cluster, which starts after the wait for a message. */
     final long timeoutNanos;
 
@@ -90,9 +93,15 @@ public final class Caller<R extends @Nullable Object> extends CompletableFuture<
             Function<List<FetchedMessage>, R> converter) {
         this.owner = owner;
         this.max = max;
+        this.runLength = max;
         this.timeoutNanos = timeoutNanos;
         this.completionExecutor = completionExecutor;
         this.converter = converter;
+    }
+
+    /** Call this before the caller enters a wait queue. */
+    public void limitRuns(int length) {
+        runLength = length;
     }
 
     /** Returns whether the caller was still waiting for a message at that time, or is now. */

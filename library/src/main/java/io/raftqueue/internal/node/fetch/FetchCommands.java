@@ -39,7 +39,7 @@ final class FetchCommands {
         this.mode = mode;
         this.consumers = consumers;
 
-        this.boundedLevel = mode.command(queue, 1, 1, consumers.backend)
+        this.boundedLevel = mode.command(queue, 1, 1, 1, consumers.backend)
                 .withoutOptionalParts()
                 .level();
     }
@@ -69,7 +69,7 @@ final class FetchCommands {
                 bounded || bytes >= availableBytes ? requested : (int) Math.min(requested, bytes / singleMessageBytes);
         long limit = bounded && fetch.messages > 1 ? bytes : 0;
         fetch.result = Calls.start(() -> consumers.backend.submit(
-                mode.command(queue, fetch.messages, limit, consumers.backend),
+                mode.command(queue, fetch.messages, fetch.callers.get(0).runLength, limit, consumers.backend),
                 fetch.deadline,
                 (@Nullable Result late) -> callers.onResult(fetch, late)));
         return true;
@@ -85,7 +85,7 @@ final class FetchCommands {
             return false;
         }
         CompletableFuture<Result> result = client.leaseOnArrival(
-                mode.leaseCommand(queue, wanted, MAX_WAITING_BYTES, consumers.backend),
+                mode.leaseCommand(queue, wanted, fetch.callers.get(0).runLength, MAX_WAITING_BYTES, consumers.backend),
                 waitNanos,
                 leasedAt -> fetch.submittedAt = leasedAt,
                 (@Nullable Result late) -> callers.onResult(fetch, late));

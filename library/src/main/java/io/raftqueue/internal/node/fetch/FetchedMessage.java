@@ -37,9 +37,16 @@ public record FetchedMessage(
      * @param endsNanos the time until which the lease is guaranteed to last
      * @param firstDeliveredAtMillis 0 unless the lease {@linkplain FetchMode#recordsTime records it}
      * @param expirations see {@link Result.Leased#expirations}
+     * @param runEnd see {@link Result.Leased#runEnd}
      */
     public record Lease(
-            int deliveryCount, long entry, long nanos, long endsNanos, long firstDeliveredAtMillis, int expirations) {}
+            int deliveryCount,
+            long entry,
+            long nanos,
+            long endsNanos,
+            long firstDeliveredAtMillis,
+            int expirations,
+            long runEnd) {}
 
     /**
      * Messages with consecutive ids that a command took or leased.
@@ -82,7 +89,8 @@ public record FetchedMessage(
                                 nanos,
                                 submittedAt + nanos,
                                 leased.firstDeliveredAtMillis(),
-                                leased.expirations()));
+                                leased.expirations(),
+                                leased.runEnd()));
             }
             return null;
         }

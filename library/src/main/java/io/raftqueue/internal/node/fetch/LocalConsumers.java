@@ -108,6 +108,7 @@ public final class LocalConsumers {
                 + (mode.leases() ? mode.leaseMillis() : "")
                 + (mode.recordsTime() ? "t" : "")
                 + (mode.forWorker() ? "w" : "")
+                + (mode.isPipelined() ? mode.runs() : "")
                 + (mode.consumer() == null ? "" : SEPARATOR + mode.consumer());
         WaitingCallers callers = waitQueues.get(key);
         while (callers == null || !action.test(callers)) {

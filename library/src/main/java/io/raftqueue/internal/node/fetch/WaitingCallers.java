@@ -214,8 +214,14 @@ final class WaitingCallers {
         if (!paused && fetches.cancelled == 0 && waitQueue.firstUncovered != null) {
             ReplicatedQueueStats stats = consumers.backend.queueStats(queue);
             long available = FetchMode.ready(mode, stats);
-            if (available > fetches.messages && !shouldDeferFetch()) {
-                propose(available - fetches.messages, stats == null ? 0 : stats.bytes(), outside);
+            long availableBytes = stats == null ? 0 : stats.bytes();
+            if (mode.isPipelined() && available > 0) {
+                // Each caller needs a fetch of its own, and one available message can start a whole run.
+                while (waitQueue.firstUncovered != null && available > fetches.callers - fetches.waiting && !noMemory) {
+                    propose(available, availableBytes, outside);
+                }
+            } else if (available > fetches.messages && !shouldDeferFetch()) {
+                propose(available - fetches.messages, availableBytes, outside);
             } else if (available == 0 && handovers.returning() == 0) {
                 proposeWaiting(outside);
                 ClientBackend client = consumers.client;
@@ -287,6 +293,9 @@ final class WaitingCallers {
             deadline = callers.isEmpty() || until - deadline > 0 ? until : deadline;
             callers.add(next);
             wanted += next.max;
+            if (mode.isPipelined()) {
+                break;
+            }
         }
         var fetch = new Fetch(callers, waitQueue.lastSequence, now, deadline);
         // Under the lock, so that fetches and returns are applied in the order in which they are recorded here.
@@ -430,6 +439,9 @@ final class WaitingCallers {
                 int to = (int) Math.min(messages.size(), (long) from + caller.max);
                 handovers.offer(caller, messages.subList(from, to), outside);
                 from = to;
+                if (mode.isPipelined()) {
+                    break;
+                }
             }
             first = waitQueue.first;
         }

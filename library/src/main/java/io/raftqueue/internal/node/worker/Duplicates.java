@@ -25,11 +25,11 @@ final class Duplicates<M extends HeldMessage> {
     private final Set<Key> overdue = new LinkedHashSet<>();
 
     /** The latest redelivery of each overdue message. Earlier ones are stale. */
-    private final Map<Key, Run<M>> held = new LinkedHashMap<>();
+    private final Map<Key, Invocation<M>> held = new LinkedHashMap<>();
 
-    /** Starts holding back redeliveries of the messages that the run's handler has not settled. */
-    void watch(Run<M> run) {
-        run.messages.stream().filter(each -> !each.isSettled()).forEach(each -> overdue.add(new Key(each)));
+    /** Starts holding back redeliveries of the messages that the invocation's handler has not settled. */
+    void watch(Invocation<M> invocation) {
+        invocation.messages.stream().filter(each -> !each.isSettled()).forEach(each -> overdue.add(new Key(each)));
     }
 
     /** Holds the message back if an overdue handler has it, and returns whether it did. */
@@ -37,24 +37,24 @@ final class Duplicates<M extends HeldMessage> {
         if (overdue.isEmpty() || !overdue.contains(new Key(message))) {
             return false;
         }
-        held.put(new Key(message), new Run<>(message, 0, false, now));
+        held.put(new Key(message), new Invocation<>(message, 0, false, now));
         return true;
     }
 
     /** Stops watching a message whose handler has returned, and returns its redelivery, if any. */
     @Nullable
-    Run<M> unwatch(M message) {
+    Invocation<M> unwatch(M message) {
         overdue.remove(new Key(message));
         return held.remove(new Key(message));
     }
 
-    Collection<Run<M>> held() {
+    Collection<Invocation<M>> held() {
         return held.values();
     }
 
     List<M> removeAll() {
         List<M> all = new ArrayList<>();
-        held.values().forEach(run -> all.addAll(run.messages));
+        held.values().forEach(invocation -> all.addAll(invocation.messages));
         held.clear();
         return all;
     }

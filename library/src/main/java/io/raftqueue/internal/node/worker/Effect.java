@@ -28,10 +28,10 @@ sealed interface Effect<M extends HeldMessage> {
     record Wake<M extends HeldMessage>(long delayNanos) implements Effect<M> {}
 
     /** A handler has reached {@code maxRun}: log it, and interrupt it if the options say so. */
-    record Overdue<M extends HeldMessage>(Task<M> task, Run<M> run) implements Effect<M> {}
+    record Overdue<M extends HeldMessage>(Task<M> task, Invocation<M> invocation) implements Effect<M> {}
 
     /** A handler has exceeded the drain timeout: interrupt it. */
-    record Abandon<M extends HeldMessage>(Task<M> task, Run<M> run) implements Effect<M> {}
+    record Abandon<M extends HeldMessage>(Task<M> task, Invocation<M> invocation) implements Effect<M> {}
 
     /** Messages were released because they got no thread within {@code maxRun}: log it. */
     record Starved<M extends HeldMessage>() implements Effect<M> {}

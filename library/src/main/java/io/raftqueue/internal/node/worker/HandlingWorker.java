@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,6 +51,8 @@ final class HandlingWorker<T> implements Worker {
     /** How long closing waits for cancelled leases, from its start. During an outage they expire instead. */
     private static final long RETURN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    private static final int RESPONSES_BEFORE_ADVICE = 500;
+
     private final WorkSource<T> queue;
     private final WorkerOptions options;
     private final Work<T> work;
@@ -65,6 +68,9 @@ final class HandlingWorker<T> implements Worker {
 
     /** Completes when the worker is closed and its handlers have finished, or when the node fails. */
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
+
+    /** The number of consecutive responses after which pipelining would have helped. */
+    private final AtomicInteger waitsForNetwork = new AtomicInteger();
 
     /** Not this object's monitor, which the application can hold. */
     private final Object lock = new Object();
@@ -173,13 +179,13 @@ final class HandlingWorker<T> implements Worker {
             var unused =
                     workers.timer.schedule(() -> report(WorkerMachine::tick), wake.delayNanos(), TimeUnit.NANOSECONDS);
         } else if (effect instanceof Effect.Overdue<LeasedDelivery<T>> overdue) {
-            onOverdue(overdue.task(), overdue.run());
+            onOverdue(overdue.task(), overdue.invocation());
         } else if (effect instanceof Effect.Abandon<LeasedDelivery<T>> abandon) {
             LOG.warn(
                     "{} is still being handled after {}: its handler is interrupted",
-                    Run.describe(abandon.run().messages),
+                    Invocation.describe(abandon.invocation().messages),
                     TimeText.of(options.drain()));
-            interrupt(abandon.task(), abandon.run());
+            interrupt(abandon.task(), abandon.invocation());
         } else if (effect instanceof Effect.Starved) {
             warnNoThread("no thread became available within " + TimeText.of(options.maxRun()));
         } else if (effect instanceof Effect.Drained) {
@@ -194,7 +200,7 @@ final class HandlingWorker<T> implements Worker {
     private void lease(WorkerMachine<LeasedDelivery<T>> origin, LeaseRequest request) {
         CompletableFuture<Deliveries<T>> response = Calls.start(() -> work.pausesWhenIdle()
                 ? queue.leaseWithoutTimeout(request.max, request.waitNanos)
-                : queue.lease(request.max, request.waitNanos));
+                : queue.lease(request.max, request.waitNanos, request.runLength, request.sequential));
         boolean cancelled;
         synchronized (lock) {
             responses.put(request, response);
@@ -237,6 +243,27 @@ final class HandlingWorker<T> implements Worker {
         // A prefetched message would use up a limit that all workers share, and start later than the limit allowed it.
         long maxBytes = queue.limitsDeliveries() ? 0 : workers.prefetchBytesPerWorker();
         report((machine, now) -> machine.leased(request, messages, maxDeliveries, maxBytes, now));
+        adviseOnce(request);
+    }
+
+    private void adviseOnce(LeaseRequest request) {
+        if (waitsForNetwork.get() >= RESPONSES_BEFORE_ADVICE) {
+            return;
+        }
+        if (!queue.hasBacklogForRuns(request.sequential) || !isNetworkBound()) {
+            waitsForNetwork.set(0);
+        } else if (waitsForNetwork.incrementAndGet() == RESPONSES_BEFORE_ADVICE) {
+            LOG.info(
+                    "the worker of queue {} waits a round trip for each message or batch, and there is a backlog: pipelining would keep the order"
+                            + " without that wait; see RaftQueue.pipelined()",
+                    queue.name());
+        }
+    }
+
+    private boolean isNetworkBound() {
+        synchronized (lock) {
+            return machine.isNetworkBound();
+        }
     }
 
     private void onLeaseFailed(LeaseRequest request, Throwable cause) {
@@ -273,7 +300,7 @@ final class HandlingWorker<T> implements Worker {
             if (!retried) {
                 LOG.warn(
                         "{} could not be settled: it will be redelivered when its lease expires",
-                        Run.describe(command.messages),
+                        Invocation.describe(command.messages),
                         cause);
             }
         });
@@ -300,10 +327,10 @@ final class HandlingWorker<T> implements Worker {
         return retryable ? Failure.TRANSIENT : Failure.PERMANENT;
     }
 
-    private void onOverdue(Task<LeasedDelivery<T>> task, Run<LeasedDelivery<T>> run) {
+    private void onOverdue(Task<LeasedDelivery<T>> task, Invocation<LeasedDelivery<T>> invocation) {
         HandlerContext context;
         synchronized (lock) {
-            context = task.run == run ? contexts.get(task) : null;
+            context = task.invocation == invocation ? contexts.get(task) : null;
         }
         if (context == null) {
             return;
@@ -312,23 +339,23 @@ final class HandlingWorker<T> implements Worker {
         stack.setStackTrace(context.thread.getStackTrace());
         LOG.warn(
                 "{} is still being handled after {} (maxRun): {}",
-                Run.describe(run.messages),
+                Invocation.describe(invocation.messages),
                 TimeText.of(options.maxRun()),
                 options.interruptAtMaxRun()
                         ? "its handler is interrupted"
                         : "its lease is no longer extended, so another worker may receive it",
                 stack);
         if (options.interruptAtMaxRun()) {
-            interrupt(task, run);
+            interrupt(task, invocation);
         }
     }
 
     /** Interrupts the handler under the lock, so that the interrupt cannot hit the next one on the same thread. */
-    private void interrupt(Task<LeasedDelivery<T>> task, Run<LeasedDelivery<T>> run) {
+    private void interrupt(Task<LeasedDelivery<T>> task, Invocation<LeasedDelivery<T>> invocation) {
         synchronized (lock) {
             HandlerContext context = contexts.get(task);
-            if (context != null && task.run == run) {
-                context.timedOut = run.state == Run.State.OVERDUE;
+            if (context != null && task.invocation == invocation) {
+                context.timedOut = invocation.state == Invocation.State.OVERDUE;
                 context.thread.interrupt();
             }
         }
@@ -379,7 +406,7 @@ final class HandlingWorker<T> implements Worker {
     }
 
     /**
-     * Runs handlers on this thread for as long as the machine has runs for the task.
+     * Runs handlers on this thread for as long as the machine has invocations for the task.
      *
      * @param libraryThread whether the thread belongs to this library, rather than to the user's executor
      */
@@ -387,10 +414,10 @@ final class HandlingWorker<T> implements Worker {
         var context = new HandlerContext(this);
         HandlerContext outer = workers.enter(context);
         try {
-            Run<LeasedDelivery<T>> run =
+            Invocation<LeasedDelivery<T>> invocation =
                     ask((machine, now) -> onTaskStarted(task, context, now)).orElse(null);
-            while (run != null) {
-                run = finish(task, context, run, handle(context, run), libraryThread);
+            while (invocation != null) {
+                invocation = finish(task, context, invocation, handle(context, invocation), libraryThread);
             }
         } catch (VirtualMachineError e) {
             context.ended = true; // before the recovery can look
@@ -402,58 +429,58 @@ final class HandlingWorker<T> implements Worker {
     }
 
     // The on... methods take the lock again, because @GuardedBy is not checked through a lambda.
-    private Optional<Run<LeasedDelivery<T>>> onTaskStarted(
+    private Optional<Invocation<LeasedDelivery<T>>> onTaskStarted(
             Task<LeasedDelivery<T>> task, HandlerContext context, long now) {
         synchronized (lock) {
-            Run<LeasedDelivery<T>> run = machine.taskStarted(task, now);
-            if (run != null) {
+            Invocation<LeasedDelivery<T>> invocation = machine.taskStarted(task, now);
+            if (invocation != null) {
                 contexts.put(task, context);
             }
-            return Optional.ofNullable(run);
+            return Optional.ofNullable(invocation);
         }
     }
 
     /** Runs the handler, and returns what to do with the messages that it did not settle. Never throws. */
-    private Settlement handle(HandlerContext context, Run<LeasedDelivery<T>> run) {
+    private Settlement handle(HandlerContext context, Invocation<LeasedDelivery<T>> invocation) {
         context.submittedCommand = false;
         // A user's executor may hand over an interrupted thread.
         boolean before = options.executor() != null && context.thread.isInterrupted();
         try {
-            work.handler().handle(queue, run.messages);
+            work.handler().handle(queue, invocation.messages);
             // The standard idiom restores the interrupt flag and returns.
             boolean interrupted = context.timedOut || (context.thread.isInterrupted() && !before);
-            if (interrupted && run.messages.stream().anyMatch(each -> !each.isSettled())) {
+            if (interrupted && invocation.messages.stream().anyMatch(each -> !each.isSettled())) {
                 throw new InterruptedException("the handler was interrupted");
             }
             return Settlement.ack();
         } catch (Throwable e) { // other JVM languages throw Throwables that are neither Exceptions nor Errors
-            Duration delay = failures.backoff(run.messages, e);
-            if (!isAbandoned(run)) { // otherwise close() has already logged it
-                failures.report(run.messages, e, delay);
+            Duration delay = failures.backoff(invocation.messages, e);
+            if (!isAbandoned(invocation)) { // otherwise close() has already logged it
+                failures.report(invocation.messages, e, delay);
             }
             String prefix = context.timedOut ? "the handler exceeded maxRun: " : "";
             return new Settlement(Settlement.Kind.NACK, delay, prefix + ErrorText.of(e));
         }
     }
 
-    private boolean isAbandoned(Run<LeasedDelivery<T>> run) {
+    private boolean isAbandoned(Invocation<LeasedDelivery<T>> invocation) {
         synchronized (lock) {
-            return run.state == Run.State.ABANDONED;
+            return invocation.state == Invocation.State.ABANDONED;
         }
     }
 
-    /** Reports that a handler has returned, and returns the next run for its thread. */
-    private @Nullable Run<LeasedDelivery<T>> finish(
+    /** Reports that a handler has returned, and returns the next invocation for its thread. */
+    private @Nullable Invocation<LeasedDelivery<T>> finish(
             Task<LeasedDelivery<T>> task,
             HandlerContext context,
-            Run<LeasedDelivery<T>> run,
+            Invocation<LeasedDelivery<T>> invocation,
             Settlement settlement,
             boolean libraryThread) {
         // The worker's own commands on this thread do not count, or one ack would keep the next from being coalesced.
         boolean ordered = context.submittedCommand && queue.hasPendingCallsOnThisThread();
-        List<LeasedDelivery<T>> unsettled = new ArrayList<>(run.messages.size());
+        List<LeasedDelivery<T>> unsettled = new ArrayList<>(invocation.messages.size());
         Map<Attempt<T>, Command<LeasedDelivery<T>>> submitted = null;
-        for (LeasedDelivery<T> message : run.messages) {
+        for (LeasedDelivery<T> message : invocation.messages) {
             Attempt<T> attempt = message.lastAttempt();
             if (attempt != null) {
                 Settlement retry = settlement.kind() == Settlement.Kind.ACK ? attempt.settlement() : settlement;
@@ -475,10 +502,10 @@ final class HandlingWorker<T> implements Worker {
         return returned.next;
     }
 
-    /** The machine that a handler returned to, and the next run for its thread. */
+    /** The machine that a handler returned to, and the next invocation for its thread. */
     private record Returned<T>(
             WorkerMachine<LeasedDelivery<T>> machine,
-            @Nullable Run<LeasedDelivery<T>> next) {}
+            @Nullable Invocation<LeasedDelivery<T>> next) {}
 
     private Returned<T> onHandlerReturned(
             Task<LeasedDelivery<T>> task,
@@ -488,12 +515,14 @@ final class HandlingWorker<T> implements Worker {
             long now) {
         synchronized (lock) {
             // Only an interrupt that the application caused on its own thread is left to the application.
-            if (libraryThread || context.timedOut || Objects.requireNonNull(task.run).state == Run.State.ABANDONED) {
+            if (libraryThread
+                    || context.timedOut
+                    || Objects.requireNonNull(task.invocation).state == Invocation.State.ABANDONED) {
                 boolean unused = Thread.interrupted();
             }
             context.closing = false;
             context.timedOut = false;
-            Run<LeasedDelivery<T>> next = machine.handlerReturned(task, outcome, now);
+            Invocation<LeasedDelivery<T>> next = machine.handlerReturned(task, outcome, now);
             if (next == null) {
                 contexts.remove(task);
             }
@@ -525,7 +554,7 @@ final class HandlingWorker<T> implements Worker {
     /** Returns the responses that the old machine was waiting for. */
     private List<CompletableFuture<?>> onRestart(long now) {
         synchronized (lock) {
-            contexts.entrySet().removeIf(each -> each.getValue().ended || each.getKey().run == null);
+            contexts.entrySet().removeIf(each -> each.getValue().ended || each.getKey().invocation == null);
             var next = new WorkerMachine<LeasedDelivery<T>>(
                     options, work.maxBatchSize(), work.fillNanos(), workers.quarantine);
             next.takeOver(machine, List.copyOf(contexts.keySet()), now);

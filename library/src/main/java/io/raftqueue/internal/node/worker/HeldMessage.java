@@ -18,6 +18,9 @@ public interface HeldMessage {
     /** How many of its leases have expired in a row. If any has, it is suspected of having crashed its process. */
     int expirations();
 
+    /** Identifies the messages of its response that must start in order: the id of the last of them, or 0 for none. */
+    long runEnd();
+
     /** The full length of its lease. */
     long leaseNanos();
 

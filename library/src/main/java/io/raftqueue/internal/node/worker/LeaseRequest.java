@@ -19,11 +19,19 @@ final class LeaseRequest {
     /** Whether it asks for more than the free handlers can start. */
     final boolean prefetches;
 
+    /** The maximum number of messages of one group: the share of one handler, so that the others get work too. */
+    final int runLength;
+
+    /** Whether the worker has a single handler. */
+    final boolean sequential;
+
     final long requestedAt;
 
     State state = State.WANTED;
 
-    LeaseRequest(int max, long waitNanos, boolean prefetches, long requestedAt) {
+    LeaseRequest(int max, long waitNanos, boolean prefetches, int runLength, boolean sequential, long requestedAt) {
+        this.runLength = runLength;
+        this.sequential = sequential;
         this.max = max;
         this.waitNanos = waitNanos;
         this.prefetches = prefetches;

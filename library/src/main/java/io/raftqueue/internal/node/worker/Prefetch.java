@@ -52,6 +52,9 @@ final class Prefetch {
     private long messageBytes = MESSAGE_OVERHEAD_BYTES;
     private long maxBytes = Long.MAX_VALUE;
 
+    /** Whether the last messages came in runs, so that a failure also returns those behind it. */
+    private boolean inRuns;
+
     /** The slow-start limit. */
     private int ceiling;
 
@@ -71,7 +74,7 @@ final class Prefetch {
     }
 
     /** Returns how many messages to hold or request beyond those for free handlers. */
-    int window(int concurrency, RunBuffer<?> buffer, long now) {
+    int window(int concurrency, InvocationBuffer<?> buffer, long now) {
         if (buffer.bytes() >= maxBytes) {
             return 0;
         }
@@ -80,14 +83,27 @@ final class Prefetch {
             return (int) Math.min(configured, byBytes);
         }
         long horizon = horizonNanos();
-        if (concurrency == 1 // a prefetched message would overtake one that failed
+        if ((concurrency == 1 && !inRuns) // a prefetched message would overtake one that failed
                 || hasLowDeliveryLimit()
                 || handlingNanos >= SLOW_HANDLER_NANOS
                 || (buffer.ready(now) > 0 && buffer.longestWait(now) > 2 * horizon)) {
             return 0;
         }
-        long runs = concurrency * horizon / Math.max(1, handlingNanos);
-        return (int) Math.min(runs, Math.min(ceiling, byBytes) / batchSize) * batchSize;
+        long invocations = concurrency * horizon / Math.max(1, handlingNanos);
+        return (int) Math.min(invocations, Math.min(ceiling, byBytes) / batchSize) * batchSize;
+    }
+
+    boolean isInRuns() {
+        return inRuns;
+    }
+
+    void onResponse(HeldMessage first) {
+        inRuns = first.runEnd() != 0;
+    }
+
+    /** Returns whether a round trip is noticeable, and takes much longer than a handler. */
+    boolean isNetworkBound() {
+        return roundTripNanos() > Math.max(TimeUnit.MILLISECONDS.toNanos(1), 2 * handlingNanos);
     }
 
     private boolean hasLowDeliveryLimit() {
@@ -145,10 +161,10 @@ final class Prefetch {
         messageBytes = Math.max(bytes, (3 * messageBytes + bytes) / 4);
     }
 
-    void onHandled(Run<?> run, long nanos) {
+    void onHandled(Invocation<?> invocation, long nanos) {
         handlingSamples = Math.min(HANDLING_SAMPLES, handlingSamples + 1);
         handlingNanos += (Math.max(0, nanos) - handlingNanos) / handlingSamples;
-        int grown = Math.min(allowance(run.messages.get(0)), ceiling + GROWTH * run.messages.size());
+        int grown = Math.min(allowance(invocation.messages.get(0)), ceiling + GROWTH * invocation.messages.size());
         ceiling = Math.max(ceiling, grown);
     }
 

@@ -42,6 +42,10 @@ final class Settlements<M extends HeldMessage> {
             this.messages = messages;
             this.settlement = settlement;
         }
+
+        boolean returnsMessages() {
+            return settlement.kind() == Settlement.Kind.RELEASE || settlement.kind() == Settlement.Kind.NACK;
+        }
     }
 
     private final Consumer<Effect<M>> effects;
@@ -50,7 +54,7 @@ final class Settlements<M extends HeldMessage> {
     private List<M> gatheredAcks = new ArrayList<>();
     private final Deadline ackInterval = new Deadline();
     private int messages;
-    private int releases;
+    private int returns;
 
     Settlements(Consumer<Effect<M>> effects) {
         this.effects = effects;
@@ -95,7 +99,7 @@ final class Settlements<M extends HeldMessage> {
         }
     }
 
-    /** Settles the messages of one run immediately. */
+    /** Settles the messages of one invocation immediately. */
     void submit(List<M> batch, Settlement settlement, long now) {
         var command = new Command<>(batch, settlement);
         count(command, 1);
@@ -133,7 +137,7 @@ final class Settlements<M extends HeldMessage> {
 
     private void count(Command<M> command, int sign) {
         messages += sign * command.messages.size();
-        releases += command.settlement.kind() == Settlement.Kind.RELEASE ? sign : 0;
+        returns += command.returnsMessages() ? sign : 0;
     }
 
     /** Returns the round-trip time of the command, or -1 if it is unknown. */
@@ -218,8 +222,9 @@ final class Settlements<M extends HeldMessage> {
         return !inFlight.isEmpty();
     }
 
-    boolean isReleasing() {
-        return releases > 0;
+    /** Returns whether a release or a nack is unconfirmed. */
+    boolean isReturning() {
+        return returns > 0;
     }
 
     boolean areAllAbandoned() {

@@ -68,16 +68,16 @@ final class Suspects<M extends HeldMessage> {
     }
 
     /**
-     * Counts the suspects of a run. A slow handler must not idle the other slots, so its messages count for the length of
+     * Counts the suspects of an invocation. A slow handler must not idle the other slots, so its messages count for the length of
      * one lease, except for the last attempt of a repeated suspect.
      */
-    int count(Run<M> run, long now) {
+    int count(Invocation<M> invocation, long now) {
         int count = 0;
-        for (M message : run.messages) {
-            boolean counts = switch (run.state) {
+        for (M message : invocation.messages) {
+            boolean counts = switch (invocation.state) {
                 case WAITING -> true;
                 case RUNNING ->
-                    now - run.startedAt < message.leaseNanos()
+                    now - invocation.startedAt < message.leaseNanos()
                             || (message.expirations() > 1 && message.isLastAttempt(maxDeliveries));
                 default -> false;
             };

@@ -4,16 +4,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A request for a thread, and then that thread's use of a handler slot. It is not bound to a message: it takes whichever
- * run is first in the buffer when it starts.
+ * invocation is first in the buffer when it starts.
  *
  * @param <M> the message type
  */
 final class Task<M extends HeldMessage> {
     final long createdAt;
 
-    /** The run whose handler it executes. */
+    /** The invocation whose handler it executes. */
     @Nullable
-    Run<M> run;
+    Invocation<M> invocation;
 
     Task(long createdAt) {
         this.createdAt = createdAt;

@@ -33,10 +33,16 @@ public interface WorkSource<T> {
     /**
      * Leases up to {@code max} messages, each a {@link LeasedDelivery}. Cancelling the future returns them to the
      * queue. It may complete on the backend's threads.
+     *
+     * @param runLength if the queue is pipelined, the maximum number of messages of one group
+     * @param sequential if the queue is pipelined, whether messages without a group form a run too
      */
-    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos);
+    CompletableFuture<Deliveries<T>> lease(int max, long waitNanos, int runLength, boolean sequential);
 
-    /** Like {@link #lease}, but the response may take any time after the wait, as large messages on a slow link do. */
+    /** Whether the queue is not pipelined, and has a backlog that runs would deliver, according to local state. */
+    boolean hasBacklogForRuns(boolean sequential);
+
+    /** Like {@link #lease}, without runs. The response may take any time, as large messages on a slow link do. */
     CompletableFuture<Deliveries<T>> leaseWithoutTimeout(int max, long waitNanos);
 
     /** Waits up to {@code nanos} until the messages of cancelled leases are back in the queue. Ignores interrupts. */

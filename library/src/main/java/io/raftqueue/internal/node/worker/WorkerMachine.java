@@ -5,6 +5,7 @@ import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.queue.DeliveryCommand;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * caller then collects the {@linkplain #takeEffects effects}. Not thread-safe.
  *
  * <pre>
- * LeaseRequest ──► RunBuffer ──► Task (handler) ──► Settlements
+ * LeaseRequest ──► InvocationBuffer ──► Task (handler) ──► Settlements
  *                      └───────── release ──────────────┘
  * </pre>
  *
@@ -82,7 +83,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private List<Effect<M>> effects = new ArrayList<>();
 
     private final Prefetch prefetch;
-    private final RunBuffer<M> buffer;
+    private final InvocationBuffer<M> buffer;
     private final Suspects<M> suspects;
     private final Duplicates<M> duplicates = new Duplicates<>();
     private final Settlements<M> settlements = new Settlements<>(this::emit);
@@ -100,7 +101,7 @@ final class WorkerMachine<M extends HeldMessage> {
     /** The number of consecutive tasks that the executor rejected. */
     private int rejections;
 
-    /** Whether handlers are held back until prefetched redeliveries have been returned; see {@link #shed}. */
+    /** Whether handlers are held back until messages have been returned; see {@link #shed} and {@link #release}. */
     private boolean shedding;
 
     private boolean pausesWhenIdle;
@@ -128,7 +129,7 @@ final class WorkerMachine<M extends HeldMessage> {
         this.reusesTasks = options.executor() == null; // a user's executor may have other work to interleave
         this.concurrency = options.concurrency();
         this.prefetch = new Prefetch(options.prefetch(), batchSize);
-        this.buffer = new RunBuffer<>(batchSize, fillNanos);
+        this.buffer = new InvocationBuffer<>(batchSize, fillNanos);
     }
 
     // Queries
@@ -151,7 +152,7 @@ final class WorkerMachine<M extends HeldMessage> {
         return concurrency;
     }
 
-    /** Returns the number of occupied slots: running handlers, and runs that wait only for a thread or to be filled. */
+    /** Returns the number of occupied slots: running handlers, and invocations that wait only for a thread or to be filled. */
     int occupiedSlots() {
         return running.size() + Math.min(buffer.size(), freeSlots());
     }
@@ -165,6 +166,15 @@ final class WorkerMachine<M extends HeldMessage> {
 
     boolean isClosed() {
         return state.compareTo(State.DRAINING) >= 0;
+    }
+
+    boolean isNetworkBound() {
+        return prefetch.isNetworkBound();
+    }
+
+    /** Returns whether the only handler gets runs, which must start in the order of their arrival. */
+    private boolean isSequential() {
+        return concurrency == 1 && prefetch.isInRuns();
     }
 
     private int freeSlots() {
@@ -204,7 +214,7 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     void resize(int limit, long now) {
-        if (limit < concurrency && state == State.ACTIVE) {
+        if ((limit < concurrency || (limit > 1 && isSequential())) && state == State.ACTIVE) {
             cancelRequests();
             releaseUnstarted(now);
         }
@@ -234,10 +244,10 @@ final class WorkerMachine<M extends HeldMessage> {
         cancelRequests();
         settlements.abandon(now);
         for (Task<M> task : running) {
-            Run<M> run = runOf(task);
-            if (run.state != Run.State.ABANDONED && !exempt.test(task)) {
-                run.state = Run.State.ABANDONED;
-                emit(new Effect.Abandon<>(task, run));
+            Invocation<M> invocation = invocationOf(task);
+            if (invocation.state != Invocation.State.ABANDONED && !exempt.test(task)) {
+                invocation.state = Invocation.State.ABANDONED;
+                emit(new Effect.Abandon<>(task, invocation));
             }
         }
         advance(now);
@@ -259,11 +269,11 @@ final class WorkerMachine<M extends HeldMessage> {
         deferPrefetch();
         for (Task<M> task : handlers) {
             running.add(task);
-            scheduleLeaseCheck(runOf(task).messages.get(0).leaseNanos(), now);
+            scheduleLeaseCheck(invocationOf(task).messages.get(0).leaseNanos(), now);
         }
         settlements.takeOver(old.settlements, now);
         List<M> unstarted = new ArrayList<>();
-        old.buffer.forEach(run -> unstarted.addAll(run.messages));
+        old.buffer.forEach(invocation -> unstarted.addAll(invocation.messages));
         settlements.release(unstarted, now);
         advance(now);
     }
@@ -301,13 +311,23 @@ final class WorkerMachine<M extends HeldMessage> {
     private void admit(List<M> messages, boolean prefetched, int maxDeliveries, long now) {
         long bytes = 0;
         int allowance = Prefetch.MAX_MESSAGES;
+        List<M> startable = new ArrayList<>(messages.size());
+        List<M> blocked = new ArrayList<>(0);
+        long blockedRun = 0;
         for (M message : messages) {
             bytes += message.size();
-            if (!duplicates.tryHold(message, now)) {
-                buffer.add(message, maxDeliveries, prefetched, now);
+            if (duplicates.tryHold(message, now)) {
+                blockedRun = message.runEnd();
+            } else if (blockedRun != 0 && message.runEnd() == blockedRun) {
+                blocked.add(message); // it would overtake the overdue handler
+            } else {
+                startable.add(message);
                 allowance = Math.min(allowance, prefetch.allowance(message));
             }
         }
+        prefetch.onResponse(messages.get(0));
+        buffer.addAll(startable, maxDeliveries, prefetched, now);
+        release(blocked, now);
         prefetch.onMessageSize(bytes / messages.size());
         scheduleLeaseCheck(messages.get(0).leaseNanos(), now);
         if (allowance < Prefetch.MAX_MESSAGES) {
@@ -324,7 +344,9 @@ final class WorkerMachine<M extends HeldMessage> {
         prefetch.shrinkTo(window);
         List<M> surplus = buffer.remove(
                 freeSlots() + window / batchSize,
-                run -> run.prefetched && run.messages.stream().anyMatch(prefetch::isAtRisk));
+                isSequential(),
+                invocation ->
+                        invocation.prefetched && invocation.messages.stream().anyMatch(prefetch::isAtRisk));
         if (!surplus.isEmpty()) {
             shedding = true;
             recallRequests(false, now);
@@ -342,11 +364,11 @@ final class WorkerMachine<M extends HeldMessage> {
 
     private int heldSuspects(long now) {
         int count = 0;
-        for (Run<M> run : buffer) {
-            count += suspects.count(run, now);
+        for (Invocation<M> invocation : buffer) {
+            count += suspects.count(invocation, now);
         }
         for (Task<M> task : running) {
-            count += suspects.count(runOf(task), now);
+            count += suspects.count(invocationOf(task), now);
         }
         return count;
     }
@@ -414,23 +436,23 @@ final class WorkerMachine<M extends HeldMessage> {
                 // A pool without a queue rejects a task until the thread of the previous one is idle again.
                 startBackoff.setNoLaterThan(now + (RESUBMIT_DELAY_NANOS << rejections++));
             } else {
-                released = giveUp(buffer.remove(queued.size(), run -> true), now);
+                released = giveUp(buffer.remove(queued.size(), isSequential(), invocation -> true), now);
             }
         }
         advance(now);
         return released;
     }
 
-    /** Returns the run to execute on the task's thread, or null if there is none and the task has ended. */
+    /** Returns the invocation to execute on the task's thread, or null if there is none and the task has ended. */
     @Nullable
-    Run<M> taskStarted(Task<M> task, long now) {
-        Run<M> run = dequeue(task) && running.size() < concurrency ? assignNext(task, now) : null;
-        if (run != null) {
+    Invocation<M> taskStarted(Task<M> task, long now) {
+        Invocation<M> invocation = dequeue(task) && running.size() < concurrency ? assignNext(task, now) : null;
+        if (invocation != null) {
             running.add(task);
             rejections = 0;
         }
         advance(now);
-        return run;
+        return invocation;
     }
 
     /**
@@ -443,19 +465,32 @@ final class WorkerMachine<M extends HeldMessage> {
     record Outcome<M extends HeldMessage>(
             Settlement settlement, List<M> unsettled, List<Settlements.Command<M>> submitted, boolean ordered) {}
 
-    /** Returns the next run to execute on the same thread, or null if the task has ended. */
+    /** Returns the next invocation to execute on the same thread, or null if the task has ended. */
     @Nullable
-    Run<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
-        Run<M> run = runOf(task);
-        boolean abandoned = run.state == Run.State.ABANDONED;
+    Invocation<M> handlerReturned(Task<M> task, Outcome<M> outcome, long now) {
+        Invocation<M> invocation = invocationOf(task);
+        boolean abandoned = invocation.state == Invocation.State.ABANDONED;
         boolean acked = outcome.settlement().kind() == Settlement.Kind.ACK;
-        prefetch.onHandled(run, now - run.startedAt);
+        prefetch.onHandled(invocation, now - invocation.startedAt);
         for (int i = 0; i < outcome.submitted().size(); i++) {
             settlements.adopt(outcome.submitted().get(i), abandoned);
         }
-        List<M> unsettled = run.state == Run.State.OVERDUE
-                ? resolveDuplicates(run, outcome.unsettled(), acked)
-                : outcome.unsettled();
+        List<M> givenUp = new ArrayList<>(0);
+        List<M> unsettled = outcome.unsettled();
+        if (acked && outcome.submitted().stream().noneMatch(Settlements.Command::returnsMessages)) {
+            buffer.onSucceeded(invocation);
+        } else {
+            unsettled = acked && !abandoned ? withoutOvertaking(invocation, outcome, givenUp) : unsettled;
+            givenUp.addAll(buffer.onFailed(invocation));
+            if (isSequential()) {
+                prefetch.restart();
+                givenUp.addAll(buffer.remove(0, true, each -> true));
+                awaitReturns(now);
+            }
+        }
+        if (invocation.state == Invocation.State.OVERDUE) {
+            unsettled = resolveDuplicates(invocation, unsettled, acked, givenUp);
+        }
         if (!abandoned && !unsettled.isEmpty()) {
             if (acked && !outcome.ordered()) {
                 settlements.gatherAck(unsettled, now);
@@ -463,28 +498,52 @@ final class WorkerMachine<M extends HeldMessage> {
                 settlements.submit(unsettled, outcome.settlement(), now);
             }
         }
-        run.state = Run.State.RETURNED;
-        Run<M> next = reusesTasks && running.size() <= concurrency ? assignNext(task, now) : null;
+        settlements.release(givenUp, now);
+        invocation.state = Invocation.State.RETURNED;
+        Invocation<M> next = reusesTasks && running.size() <= concurrency ? assignNext(task, now) : null;
         if (next == null) {
             running.remove(task);
-            task.run = null;
+            task.invocation = null;
         }
         advance(now);
         return next;
     }
 
     /**
-     * Returns the deliveries to settle for an overdue run. If it succeeded, a redelivery is acked in place of the stale
-     * original. Otherwise the redelivery is handled next.
+     * Returns the messages of a batch that may be acknowledged. Those behind one that the handler nacked or released go to
+     * {@code givenUp}, or their ack could arrive first.
      */
-    private List<M> resolveDuplicates(Run<M> run, List<M> unsettled, boolean acked) {
+    private List<M> withoutOvertaking(Invocation<M> invocation, Outcome<M> outcome, List<M> givenUp) {
+        Set<M> returned = new HashSet<>();
+        outcome.submitted().stream()
+                .filter(Settlements.Command::returnsMessages)
+                .forEach(each -> returned.addAll(each.messages));
+        Set<M> unsettled = new LinkedHashSet<>(outcome.unsettled());
+        Set<Long> brokenRuns = new HashSet<>();
+        for (M message : invocation.messages) {
+            if (message.runEnd() != 0 && returned.contains(message)) {
+                brokenRuns.add(message.runEnd());
+            } else if (brokenRuns.contains(message.runEnd()) && unsettled.remove(message)) {
+                givenUp.add(message);
+            }
+        }
+        return List.copyOf(unsettled);
+    }
+
+    /**
+     * Returns the deliveries to settle for an overdue invocation. If it succeeded, a redelivery is acked in place of the stale
+     * original. Otherwise the redelivery is handled next, or given up if it must keep its place in a run.
+     */
+    private List<M> resolveDuplicates(Invocation<M> invocation, List<M> unsettled, boolean acked, List<M> givenUp) {
         List<M> current = new ArrayList<>(unsettled);
-        for (M message : run.messages) {
-            Run<M> duplicate = duplicates.unwatch(message);
+        for (M message : invocation.messages) {
+            Invocation<M> duplicate = duplicates.unwatch(message);
             if (duplicate != null) {
                 int index = acked ? current.indexOf(message) : -1;
                 if (index >= 0) {
                     current.set(index, duplicate.messages.get(0));
+                } else if (duplicate.messages.get(0).runEnd() != 0) {
+                    givenUp.addAll(duplicate.messages);
                 } else {
                     buffer.addFirst(duplicate);
                 }
@@ -519,27 +578,31 @@ final class WorkerMachine<M extends HeldMessage> {
     /** Releases prefetched messages that have waited too long, because the handlers have become slow. */
     private void releaseStalePrefetch(long now) {
         long patience = prefetch.patienceNanos();
-        List<M> stale = buffer.remove(freeSlots(), run -> run.prefetched && now - run.arrivedAt >= patience);
+        List<M> stale = buffer.remove(
+                freeSlots(),
+                isSequential(),
+                invocation -> invocation.prefetched && now - invocation.arrivedAt >= patience);
         if (!stale.isEmpty()) {
             prefetch.restart();
-            settlements.release(stale, now);
+            release(stale, now);
         }
     }
 
     private void enforceMaxRun(long now) {
         for (Task<M> task : running) {
-            Run<M> run = runOf(task);
-            if (run.state == Run.State.RUNNING && now - run.startedAt >= maxRunNanos) {
-                run.state = Run.State.OVERDUE;
-                duplicates.watch(run);
-                emit(new Effect.Overdue<>(task, run));
+            Invocation<M> invocation = invocationOf(task);
+            if (invocation.state == Invocation.State.RUNNING && now - invocation.startedAt >= maxRunNanos) {
+                invocation.state = Invocation.State.OVERDUE;
+                duplicates.watch(invocation);
+                emit(new Effect.Overdue<>(task, invocation));
             }
         }
         // An executor may block a submission, or silently drop a task.
         boolean awaitedThread = !queued.isEmpty();
         submitting = null;
         queued.removeIf(task -> now - task.createdAt >= maxRunNanos);
-        if (giveUp(buffer.remove(0, run -> now - run.arrivedAt >= maxRunNanos), now) && awaitedThread) {
+        if (giveUp(buffer.remove(0, isSequential(), invocation -> now - invocation.arrivedAt >= maxRunNanos), now)
+                && awaitedThread) {
             emit(new Effect.Starved<>());
         }
     }
@@ -551,7 +614,7 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         prefetch.restart();
         leaseBackoff.setNoLaterThan(now + RETRY_DELAY_NANOS);
-        settlements.release(messages, now);
+        release(messages, now);
         return true;
     }
 
@@ -559,12 +622,12 @@ final class WorkerMachine<M extends HeldMessage> {
     private void extendLeases(long minNanos, long now) {
         List<M> held = settlements.pendingAcks();
         for (Task<M> task : running) {
-            if (runOf(task).state == Run.State.RUNNING) {
-                held.addAll(runOf(task).messages);
+            if (invocationOf(task).state == Invocation.State.RUNNING) {
+                held.addAll(invocationOf(task).messages);
             }
         }
-        buffer.forEach(run -> held.addAll(run.messages));
-        for (Run<M> duplicate : duplicates.held()) {
+        buffer.forEach(invocation -> held.addAll(invocation.messages));
+        for (Invocation<M> duplicate : duplicates.held()) {
             if (now - duplicate.arrivedAt < maxRunNanos) {
                 held.addAll(duplicate.messages);
             }
@@ -589,7 +652,7 @@ final class WorkerMachine<M extends HeldMessage> {
     // What follows every event
 
     private void advance(long now) {
-        if (shedding && !settlements.isReleasing() && requests.isEmpty()) {
+        if (shedding && !settlements.isReturning() && requests.isEmpty()) {
             shedding = false;
         }
         if (suspects.occupiesQuarantine() && isRoundOver(now)) {
@@ -604,7 +667,7 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         if (state == State.CLOSING
                 && settlements.areAllAbandoned()
-                && running.stream().allMatch(task -> runOf(task).state == Run.State.ABANDONED)) {
+                && running.stream().allMatch(task -> invocationOf(task).state == Invocation.State.ABANDONED)) {
             state = State.DRAINED;
             emit(new Effect.Drained<>());
         }
@@ -632,9 +695,9 @@ final class WorkerMachine<M extends HeldMessage> {
         }
     }
 
-    /** Returns whether a handler may start the first run. If its lease may have expired, it is renewed first. */
+    /** Returns whether a handler may start the first invocation. If its lease may have expired, it is renewed first. */
     private boolean canStartFirst(long now) {
-        Run<M> first = buffer.first();
+        Invocation<M> first = buffer.first();
         if (first == null || shedding || buffer.ready(now) == 0) {
             return false;
         }
@@ -648,15 +711,15 @@ final class WorkerMachine<M extends HeldMessage> {
         return false;
     }
 
-    private @Nullable Run<M> assignNext(Task<M> task, long now) {
+    private @Nullable Invocation<M> assignNext(Task<M> task, long now) {
         if (!canStartFirst(now)) {
             return null;
         }
-        Run<M> run = buffer.removeFirst();
-        run.state = Run.State.RUNNING;
-        run.startedAt = now;
-        task.run = run;
-        return run;
+        Invocation<M> invocation = buffer.removeFirst();
+        invocation.state = Invocation.State.RUNNING;
+        invocation.startedAt = now;
+        task.invocation = invocation;
+        return invocation;
     }
 
     /** Requests messages for the free slots and the prefetch window. */
@@ -671,7 +734,8 @@ final class WorkerMachine<M extends HeldMessage> {
         if (pausesWhenIdle && running.isEmpty() && buffer.size() == 0 && settlements.messages() == 0) {
             // An earlier request may have missed a message that the last ack unblocked.
             if (requests.isEmpty()) {
-                idleCheck = request(Math.min(concurrency * batchSize, DeliveryCommand.MAX_DELIVERIES), 0, false, now);
+                idleCheck =
+                        request(Math.min(concurrency * batchSize, DeliveryCommand.MAX_DELIVERIES), 0, false, 0, now);
             }
             return;
         }
@@ -683,13 +747,14 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         // A slot is free once its handler returns, so leasing overlaps with settling, but only up to a limit.
         int unsettled = (settlements.messages() + batchSize - 1) / batchSize * batchSize;
-        int wanted = forSlots + window - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
+        int ahead = Math.max(0, window - buffer.followers() * batchSize);
+        int wanted = forSlots + ahead - Math.max(0, unsettled - concurrency * batchSize - 2 * window);
         for (int max = nextRequestSize(wanted, forSlots, window);
                 max > 0;
                 max = nextRequestSize(wanted, forSlots, window)) {
             flushAcks(now); // an ack travels with the lease, and may unblock the next message of its group
             long waitNanos = Math.min(buffer.fillRemaining(now), pausesWhenIdle ? BUSY_WAIT_NANOS : Long.MAX_VALUE);
-            request(max, waitNanos, max > forSlots, now);
+            request(max, waitNanos, max > forSlots, window, now);
             if (suspects.areLimited()) {
                 return;
             }
@@ -698,8 +763,10 @@ final class WorkerMachine<M extends HeldMessage> {
         }
     }
 
-    private LeaseRequest request(int max, long waitNanos, boolean prefetches, long now) {
-        var request = new LeaseRequest(Math.min(max, suspects.limit()), waitNanos, prefetches, now);
+    private LeaseRequest request(int max, long waitNanos, boolean prefetches, int window, long now) {
+        int runLength = batchSize + window / concurrency / batchSize * batchSize;
+        var request = new LeaseRequest(
+                Math.min(max, suspects.limit()), waitNanos, prefetches, runLength, concurrency == 1, now);
         requests.add(request);
         emit(new Effect.Lease<>(request));
         return request;
@@ -761,9 +828,22 @@ final class WorkerMachine<M extends HeldMessage> {
     private void releaseUnstarted(long now) {
         queued.clear();
         submitting = null;
-        List<M> unstarted = buffer.remove(0, run -> true);
+        List<M> unstarted = buffer.remove(0, isSequential(), invocation -> true);
         unstarted.addAll(duplicates.removeAll());
-        settlements.release(unstarted, now);
+        release(unstarted, now);
+    }
+
+    private void release(List<M> messages, long now) {
+        if (!messages.isEmpty() && isSequential()) {
+            awaitReturns(now);
+        }
+        settlements.release(messages, now);
+    }
+
+    /** Starts and leases nothing until messages are back in the queue, because a later response would overtake them. */
+    private void awaitReturns(long now) {
+        shedding = true;
+        recallRequests(false, now);
     }
 
     /**
@@ -800,8 +880,8 @@ final class WorkerMachine<M extends HeldMessage> {
         return queued.remove(task);
     }
 
-    private Run<M> runOf(Task<M> task) {
-        return Objects.requireNonNull(task.run, "the task runs no handler");
+    private Invocation<M> invocationOf(Task<M> task) {
+        return Objects.requireNonNull(task.invocation, "the task runs no handler");
     }
 
     private void emit(Effect<M> effect) {

@@ -4,7 +4,7 @@
  *
  * <ul>
  *   <li>{@code WorkerMachine}: every decision, as a state machine that receives events and returns {@code Effect}s. Its
- *       parts are {@code RunBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
+ *       parts are {@code InvocationBuffer} (messages that wait for a handler), {@code Prefetch} (how many to lease ahead),
  *       {@code Suspects} (messages that may crash the process), {@code Settlements} (coalescing and retries) and
  *       {@code Duplicates} (redeliveries of overdue messages).
  *   <li>{@code HandlingWorker}: holds the lock, reads the clock, performs the effects, and calls the handler.
@@ -17,6 +17,7 @@
  * <ul>
  *   <li>In any order of events, every leased message is settled or released, and no handler starts without a slot and a
  *       valid lease: {@code WorkerModelTest}.
+ *   <li>The messages of a run start in order, and a message that kills its process dies alone: {@code RunsTest}.
  *   <li>Quick handlers do not wait for the network, and slow ones hoard nothing: {@code PrefetchTest}.
  *   <li>A handler may close its worker, its queue or its node: {@code WorkerTest}.
  *   <li>Despite failures in the surrounding code, a handler's messages are settled according to its outcome, and its

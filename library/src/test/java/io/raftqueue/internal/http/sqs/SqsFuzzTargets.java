@@ -145,7 +145,7 @@ public final class SqsFuzzTargets {
                 input -> {
                     Struct request = reader.apply(input);
                     var unused = new AttributeChange(request.textMap(Field.ATTRIBUTES), true)
-                            .toCreation(TagActions.labels(request.textMap(Field.TAGS)));
+                            .toCreation(TagActions.labels(request.textMap(Field.TAGS)), true);
                     if (request.has(Field.MESSAGE_BODY)) {
                         roundTrip(request, encoder.encode(request));
                     }

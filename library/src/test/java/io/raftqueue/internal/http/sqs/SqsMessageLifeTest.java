@@ -128,6 +128,46 @@ class SqsMessageLifeTest {
         assertThat(attribute("q", "ApproximateNumberOfMessages")).isEqualTo("1");
     }
 
+    private JsonNode receiveTen(String queue) throws IOException {
+        return sqs.call("ReceiveMessage", queue, "{'MaxNumberOfMessages':10}").path("Messages");
+    }
+
+    private List<String> sendToOneGroup(int count) throws IOException {
+        sqs.create("q.fifo", "'FifoQueue':'true'");
+        List<String> ids = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            ids.add(sqs.send("q.fifo", inGroup("k" + i)));
+        }
+        return ids;
+    }
+
+    @Test
+    void fifoReceiveHoldsItsGroupUntilEachMessageIsDeletedOrVisible() throws IOException {
+        List<String> ids = sendToOneGroup(12);
+        JsonNode run = receiveTen("q.fifo");
+        assertThat(run.findValuesAsText("MessageId")).isEqualTo(ids.subList(0, 10));
+
+        assertThat(settle("ChangeMessageVisibility", "q.fifo", run.get(0), ",'VisibilityTimeout':0"))
+                .isEmpty();
+        for (int i = 9; i > 0; i--) {
+            assertThat(receiveTen("q.fifo")).isEmpty();
+            assertThat(delete("q.fifo", run.get(i))).isEmpty();
+        }
+
+        JsonNode again = receiveTen("q.fifo");
+        assertThat(again.findValuesAsText("MessageId")).containsExactly(ids.get(0));
+        delete("q.fifo", again.get(0));
+        assertThat(receiveTen("q.fifo").findValuesAsText("MessageId")).isEqualTo(ids.subList(10, 12));
+    }
+
+    @Test
+    void fifoQueueOfAnEarlierReleaseReturnsOneMessageOfAGroup() throws IOException {
+        List<String> ids = sendToOneGroup(3);
+        sqs.node.queue("q.fifo", String.class).changeSettings(Map.of("pipelinedReceives", "false"));
+
+        assertThat(receiveTen("q.fifo").findValuesAsText("MessageId")).containsExactly(ids.get(0));
+    }
+
     @Test
     void earlierHandleOfAFifoQueueIsRefused() throws IOException {
         sqs.create("q.fifo", "'FifoQueue':'true'");

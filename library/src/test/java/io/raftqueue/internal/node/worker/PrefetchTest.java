@@ -189,7 +189,7 @@ class PrefetchTest {
     @Test
     void aBacklogOfReportedFailuresDrainsAsFastAsANewOne() {
         queue.send(20_000, 100);
-        queue.lease(new LeaseRequest(20_000, 0, false, 0), all -> queue.settle(all, Settlement.Kind.NACK));
+        queue.lease(new LeaseRequest(20_000, 0, false, 1, false, 0), all -> queue.settle(all, Settlement.Kind.NACK));
         SimulatedWorker worker = worker(EIGHT, 20, QUICK);
 
         queue.runUntil(queue::isEmpty);
@@ -202,7 +202,7 @@ class PrefetchTest {
     @CsvSource({"2000, 20, 1000", "16, 60000000, 121000"})
     void oneCrashDoesNotSlowTheQueueForLong(int held, int handlingMicros, int maxMillis) {
         queue.send(held, 100);
-        queue.lease(new LeaseRequest(held, 0, false, 0), lost -> {});
+        queue.lease(new LeaseRequest(held, 0, false, 1, false, 0), lost -> {});
         worker(EIGHT, 20, Duration.ofNanos(handlingMicros * 1_000L));
 
         queue.runUntil(queue::isEmpty);
@@ -280,7 +280,7 @@ class PrefetchTest {
     void theWorkersOfAProcessRunOneLastAttemptAtATime() {
         queue.maxDeliveries = 2;
         queue.send(10, 100);
-        queue.lease(new LeaseRequest(10, 0, false, 0), lost -> {});
+        queue.lease(new LeaseRequest(10, 0, false, 1, false, 0), lost -> {});
         var quarantine = new Quarantine();
         var one = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
         var other = new SimulatedWorker(queue, EIGHT, 1, Duration.ZERO, quarantine);
@@ -299,7 +299,7 @@ class PrefetchTest {
     void aSlowSuspectIdlesTheOtherSlotsForOneLeaseAtMost() {
         queue.maxDeliveries = 2;
         queue.send(8, 100);
-        queue.lease(new LeaseRequest(1, 0, false, 0), lost -> {});
+        queue.lease(new LeaseRequest(1, 0, false, 1, false, 0), lost -> {});
         queue.runFor(queue.lease.plus(SECOND));
         SimulatedWorker worker = worker(EIGHT, 20, Duration.ofMinutes(10));
 

@@ -4,6 +4,7 @@ import io.raftqueue.Settlement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,11 @@ final class SimulatedQueue {
     private static final class Stored {
         final long id;
         final int size;
+
+        /** The messages of its group that are neither acknowledged nor dead, or null if it has no group. */
+        final @Nullable TreeMap<Long, Stored> group;
+
+        boolean succeeded;
         int deliveries;
         int expirations;
         long expiresAt;
@@ -31,7 +37,8 @@ final class SimulatedQueue {
         @Nullable
         Leased current;
 
-        Stored(long id, int size) {
+        Stored(long id, int size, @Nullable TreeMap<Long, Stored> group) {
+            this.group = group;
             this.id = id;
             this.size = size;
         }
@@ -47,6 +54,7 @@ final class SimulatedQueue {
         boolean settled;
         boolean ended;
         boolean started;
+        private List<Leased> run = List.of();
 
         private Leased(Stored stored, long leaseNanos, long now) {
             this.stored = stored;
@@ -54,6 +62,18 @@ final class SimulatedQueue {
             this.expirations = stored.expirations;
             this.leaseNanos = leaseNanos;
             this.leaseDeadline = now + leaseNanos;
+        }
+
+        void onSucceeded() {
+            stored.succeeded = true;
+        }
+
+        /** Returns whether each earlier message of its group has succeeded, is dead, or precedes it in the batch. */
+        boolean isNextInGroup(List<Leased> batch) {
+            return stored.group == null
+                    || stored.group.headMap(id()).values().stream()
+                            .allMatch(earlier -> earlier.succeeded
+                                    || batch.subList(0, batch.indexOf(this)).contains(earlier.current));
         }
 
         /** Returns whether the queue has given the message to nobody else since. */
@@ -87,6 +107,11 @@ final class SimulatedQueue {
         }
 
         @Override
+        public long runEnd() {
+            return run.isEmpty() ? 0 : run.get(run.size() - 1).id();
+        }
+
+        @Override
         public long leaseNanos() {
             return leaseNanos;
         }
@@ -103,7 +128,7 @@ final class SimulatedQueue {
 
         @Override
         public boolean isAckUrgent() {
-            return stored.id % 7 == 0;
+            return stored.group != null || stored.id % 7 == 0;
         }
 
         @Override
@@ -119,12 +144,20 @@ final class SimulatedQueue {
 
     Duration lease = Duration.ofSeconds(30);
     int maxDeliveries = 20;
+    boolean pipelined;
+
+    /** The number of groups that new messages are spread over. */
+    int groups;
+
     int acked;
     final List<Long> dead = new ArrayList<>();
 
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::sequence));
+    /** The messages that can be leased now. */
     private final TreeMap<Long, Stored> ready = new TreeMap<>();
+
+    private final Map<Long, TreeMap<Long, Stored>> groupsByNumber = new HashMap<>();
     private final Map<Long, Stored> leased = new LinkedHashMap<>();
     private final Map<LeaseRequest, Consumer<List<Leased>>> waiting = new LinkedHashMap<>();
     private boolean expiryScheduled;
@@ -169,7 +202,16 @@ final class SimulatedQueue {
     void send(int count, int size) {
         for (int i = 0; i < count; i++) {
             lastId++;
-            ready.put(lastId, new Stored(lastId, size));
+            var message = new Stored(
+                    lastId,
+                    size,
+                    groups == 0 ? null : groupsByNumber.computeIfAbsent(lastId % groups, none -> new TreeMap<>()));
+            if (message.group != null) {
+                message.group.put(lastId, message);
+            }
+            if (message.group == null || message.group.size() == 1) {
+                ready.put(lastId, message);
+            }
         }
         serve();
     }
@@ -204,14 +246,28 @@ final class SimulatedQueue {
         while (!ready.isEmpty() && !waiting.isEmpty()) {
             LeaseRequest request = waiting.keySet().iterator().next();
             List<Leased> messages = new ArrayList<>();
-            for (long bytes = 0; messages.size() < request.max && !ready.isEmpty() && bytes < 4 << 20; ) {
-                Stored next = ready.pollFirstEntry().getValue();
+            List<Leased> ungrouped = new ArrayList<>();
+            List<Leased> run = ungrouped;
+            Stored follower = null;
+            for (long bytes = 0;
+                    messages.size() < request.max && (follower != null || !ready.isEmpty()) && bytes < 4 << 20; ) {
+                Stored next =
+                        follower != null ? follower : ready.pollFirstEntry().getValue();
+                run = follower != null ? run : next.group == null ? ungrouped : new ArrayList<>();
                 next.deliveries++;
                 next.current = new Leased(next, lease.toNanos(), now());
                 next.expiresAt = now() + lease.toNanos();
                 leased.put(next.id, next);
                 messages.add(next.current);
                 bytes += next.size;
+                if (pipelined && (next.group != null || request.sequential)) {
+                    run.add(next.current);
+                    next.current.run = run;
+                }
+                Map.Entry<Long, Stored> after = pipelined && next.group != null && run.size() < request.runLength
+                        ? next.group.higherEntry(next.id)
+                        : null;
+                follower = after == null ? null : after.getValue();
             }
             waiting.remove(request).accept(messages);
         }
@@ -234,45 +290,91 @@ final class SimulatedQueue {
     }
 
     private void fail(Stored message) {
-        leased.remove(message.id);
         if (maxDeliveries > 0 && message.deliveries >= maxDeliveries) {
-            ready.remove(message.id);
-            message.current = null;
+            remove(message);
             dead.add(message.id);
         } else {
+            makeReady(message);
+        }
+    }
+
+    private void remove(Stored message) {
+        message.current = null;
+        leased.remove(message.id);
+        ready.remove(message.id);
+        if (message.group != null) {
+            message.group.remove(message.id);
+            unblock(message.group);
+        }
+    }
+
+    private void makeReady(Stored message) {
+        leased.remove(message.id);
+        if (message.group == null) {
             ready.put(message.id, message);
+        } else {
+            unblock(message.group);
+        }
+    }
+
+    private void unblock(TreeMap<Long, Stored> group) {
+        if (!group.isEmpty()
+                && !leased.containsKey(group.firstKey())
+                && leased.values().stream().noneMatch(each -> each.group == group)) {
+            ready.put(group.firstKey(), group.firstEntry().getValue());
         }
     }
 
     void settle(List<Leased> deliveries, Settlement.Kind kind) {
+        List<Leased> returned = new ArrayList<>();
         for (Leased delivery : deliveries) {
             Stored message = delivery.stored;
             if (!delivery.isCurrent()) {
                 continue;
             }
-            message.current = null;
             if (kind == Settlement.Kind.ACK) {
-                leased.remove(message.id);
-                ready.remove(message.id);
+                remove(message);
                 acked++;
+                continue;
+            }
+            returned.add(delivery);
+            if (kind == Settlement.Kind.RELEASE) {
+                release(message);
             } else {
-                message.deliveries -= kind == Settlement.Kind.RELEASE ? 1 : 0;
-                message.expirations = kind == Settlement.Kind.RELEASE ? message.expirations : 0;
+                message.current = null;
+                message.expirations = 0;
                 fail(message);
             }
         }
+        for (Leased delivery : returned) {
+            delivery.run.stream()
+                    .filter(later -> later.id() > delivery.id() && later.isCurrent())
+                    .forEach(later -> release(later.stored));
+        }
         serve();
+    }
+
+    private void release(Stored message) {
+        message.current = null;
+        message.deliveries--;
+        makeReady(message);
     }
 
     /** Returns false if the delivery is stale. */
     boolean extend(Leased delivery, long nanos) {
         Stored message = delivery.stored;
-        if (delivery.isCurrent()) {
+        Map.Entry<Long, Stored> before = message.group == null ? null : message.group.lowerEntry(message.id);
+        Leased previous = before == null ? null : before.getValue().current;
+        boolean inTurn = before == null
+                || leased.containsKey(message.id)
+                || (previous != null && previous.run == delivery.run && leased.containsKey(previous.id()));
+        boolean extended = delivery.isCurrent() && inTurn;
+        if (extended) {
             ready.remove(message.id);
             leased.put(message.id, message);
             message.expiresAt = now() + Math.max(nanos, message.expiresAt - now());
             serve();
         }
-        return delivery.isCurrent();
+        return extended;
     }
 }

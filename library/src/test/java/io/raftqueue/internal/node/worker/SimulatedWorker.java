@@ -74,7 +74,7 @@ final class SimulatedWorker {
     private final Set<Task<Leased>> running = new HashSet<>();
     private final Set<Long> overdueIds = new HashSet<>();
     private final Set<Long> succeededIds = new HashSet<>();
-    private final Set<Run<Leased>> abandoned = new HashSet<>();
+    private final Set<Invocation<Leased>> abandoned = new HashSet<>();
     private final Map<Leased, Command<Leased>> commands = new HashMap<>();
 
     /** The deliveries whose handler has returned, and that the worker has yet to settle, with their batch. */
@@ -158,11 +158,11 @@ final class SimulatedWorker {
         } else if (effect instanceof Effect.Wake<Leased> wake) {
             queue.after(wake.delayNanos(), () -> report(machine::tick));
         } else if (effect instanceof Effect.Overdue<Leased> overdue) {
-            overdue.run().messages.forEach(each -> overdueIds.add(each.id()));
+            overdue.invocation().messages.forEach(each -> overdueIds.add(each.id()));
         } else if (effect instanceof Effect.Abandon<Leased> abandon) {
-            check(abandoned.add(abandon.run()), "interrupted twice", abandon.run().messages);
+            check(abandoned.add(abandon.invocation()), "interrupted twice", abandon.invocation().messages);
         } else if (effect instanceof Effect.Drained) {
-            check(running.stream().allMatch(task -> abandoned.contains(task.run)), "drained early", running);
+            check(running.stream().allMatch(task -> abandoned.contains(task.invocation)), "drained early", running);
             drained = true;
         } else if (effect instanceof Effect.Terminated) {
             check(drained && !terminated && running.isEmpty(), "terminated early or twice", running);
@@ -279,47 +279,50 @@ final class SimulatedWorker {
                 }));
     }
 
-    private void handle(Task<Leased> task, @Nullable Run<Leased> run) {
-        if (run == null) {
+    private void handle(Task<Leased> task, @Nullable Invocation<Leased> invocation) {
+        if (invocation == null) {
             return;
         }
         running.add(task);
         check(machine.state() == WorkerMachine.State.ACTIVE, "starts while", machine.state());
         check(running.size() <= machine.concurrency(), "handlers", running.size());
-        check(!run.messages.isEmpty() && run.messages.size() <= batchSize, "batch", run.messages);
-        for (Leased message : run.messages) {
+        check(!invocation.messages.isEmpty() && invocation.messages.size() <= batchSize, "batch", invocation.messages);
+        for (Leased message : invocation.messages) {
             check(!message.started && !message.settled, "started twice, or after its release", message);
             check(message.isCurrent(), "started after its redelivery", message);
             check(!overdueIds.contains(message.id()), "started beside its overdue handler", message);
+            check(message.isNextInGroup(invocation.messages), "started out of order", message);
             message.started = true;
             unstarted.remove(message);
             startedIds.add(message.id());
         }
-        Ending end =
-                run.messages.stream().anyMatch(crashes) ? Ending.CRASHES_PROCESS : ending.apply(run.messages.get(0));
+        Ending end = invocation.messages.stream().anyMatch(crashes)
+                ? Ending.CRASHES_PROCESS
+                : ending.apply(invocation.messages.get(0));
         if (end == Ending.CRASHES_PROCESS) {
             crashed = true;
             open.forEach(queue::withdraw);
         } else {
-            queue.after(handlingNanos.applyAsLong(run.messages.get(0)), () -> finish(task, run, end));
+            queue.after(handlingNanos.applyAsLong(invocation.messages.get(0)), () -> finish(task, invocation, end));
         }
     }
 
-    private void finish(Task<Leased> task, Run<Leased> run, Ending end) {
+    private void finish(Task<Leased> task, Invocation<Leased> invocation, Ending end) {
         running.remove(task);
-        if (run.state != Run.State.RUNNING) {
-            run.messages.forEach(each -> overdueIds.remove(each.id()));
+        if (invocation.state != Invocation.State.RUNNING) {
+            invocation.messages.forEach(each -> overdueIds.remove(each.id()));
         }
         if (end != Ending.THROWS) {
-            run.messages.forEach(each -> succeededIds.add(each.id()));
+            invocation.messages.forEach(each -> succeededIds.add(each.id()));
+            invocation.messages.forEach(Leased::onSucceeded);
         }
-        List<Leased> unsettled = new ArrayList<>(run.messages);
+        List<Leased> unsettled = new ArrayList<>(invocation.messages);
         List<Command<Leased>> submitted = new ArrayList<>();
         if (end == Ending.ACKS) {
             submitted.add(new Command<>(List.of(unsettled.remove(0)), Settlement.ack()));
             settle(submitted.get(0));
         }
-        if (!abandoned.contains(run)) {
+        if (!abandoned.contains(invocation)) {
             unsettled.forEach(each -> owed.put(each, unsettled));
         }
         var outcome = new WorkerMachine.Outcome<>(
@@ -331,7 +334,7 @@ final class SimulatedWorker {
         if (!crashed && (end == Ending.SENDS || end == Ending.THROWS)) {
             check(unsettled.stream().noneMatch(owed::containsKey), "not settled by its own thread", unsettled);
         }
-        if (abandoned.contains(run)) {
+        if (abandoned.contains(invocation)) {
             check(unsettled.stream().noneMatch(commands::containsKey), "settled though abandoned", unsettled);
         }
     }

@@ -38,6 +38,11 @@ class WorkerDelaysTest {
         }
 
         @Override
+        public long runEnd() {
+            return 0;
+        }
+
+        @Override
         public long leaseNanos() {
             return ofSeconds(30).toNanos();
         }

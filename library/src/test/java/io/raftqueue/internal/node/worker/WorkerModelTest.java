@@ -47,6 +47,8 @@ class WorkerModelTest {
         void play() {
             queue.lease = Duration.ofSeconds(oneOf(1, 4, 30));
             queue.maxDeliveries = oneOf(0, 0, 2, 20);
+            queue.pipelined = random.nextBoolean();
+            queue.groups = oneOf(0, 0, 1, 5);
             SimulatedWorker closed = newWorker();
             SimulatedWorker survivor = newWorker();
             int closeAt = random.nextInt(40);

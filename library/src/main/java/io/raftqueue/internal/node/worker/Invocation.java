@@ -2,13 +2,14 @@ package io.raftqueue.internal.node.worker;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One invocation of a handler, from the arrival of its first message until the handler returns.
  *
  * @param <M> the message type
  */
-final class Run<M extends HeldMessage> {
+final class Invocation<M extends HeldMessage> {
     private static final int MAX_BATCH_BYTES = 4 << 20;
 
     enum State {
@@ -32,6 +33,10 @@ final class Run<M extends HeldMessage> {
     /** The messages, which no longer change once the handler has started. */
     final List<M> messages = new ArrayList<>(1);
 
+    /** The invocation that may start when this one has succeeded, because it continues an ordered sequence of messages. */
+    @Nullable
+    Invocation<M> next;
+
     State state = State.WAITING;
     long startedAt;
 
@@ -41,7 +46,7 @@ final class Run<M extends HeldMessage> {
     /** The total size of the messages that were added. */
     long bytes;
 
-    Run(M first, int room, boolean prefetched, long now) {
+    Invocation(M first, int room, boolean prefetched, long now) {
         this.arrivedAt = now;
         this.prefetched = prefetched;
         this.room = room;

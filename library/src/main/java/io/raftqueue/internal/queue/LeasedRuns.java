@@ -1,0 +1,104 @@
+package io.raftqueue.internal.queue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forms the runs of one pipelined lease. A run is messages that one consumer starts in order: those of a group, or those
+ * without a group. Its messages have the same {@link TrackedMessage#entry} and {@link TrackedMessage#runEnd}.
+ *
+ * <p>Each group gets its whole run before the next one starts, so that a lease takes no more groups than it needs.
+ */
+final class LeasedRuns {
+    private final QueueData queue;
+    private final DeliveryCommand.Pipelining pipelining;
+    private final long time;
+
+    /** The last id of each run, by group; 0 stands for no group. */
+    private final Map<Long, Long> ends = new TreeMap<>();
+
+    /** The group of the latest message, and the length of its run. */
+    private long group;
+
+    private int length;
+
+    LeasedRuns(QueueData queue, DeliveryCommand.Pipelining pipelining, long time) {
+        this.queue = queue;
+        this.pipelining = pipelining;
+        this.time = time;
+    }
+
+    /** Returns the message that continues the run of the latest group, or null if that run is complete. */
+    @Nullable
+    HeadRun continuation() {
+        TrackedMessage next = group == 0 || length >= pipelining.runLength() ? null : queue.tracked.nextInGroup(group);
+        boolean deliverable = next != null
+                && next.state == StoredState.READY
+                && !next.hasExpired(time)
+                && !DeliveryRules.isExhausted(queue, next);
+        return next != null && deliverable ? new HeadRun(List.of(next), 1, next.bytes) : null;
+    }
+
+    /** Returns the first messages of the head that belong together: one with a group, or several without. */
+    HeadRun head(int max, long maxBytes) {
+        TrackedMessage first = queue.trackedHead();
+        HeadRun head = queue.headRun(first != null && first.group != 0 ? 1 : max, maxBytes, time);
+        if (first != null && first.group != 0) {
+            return head;
+        }
+        if ((first == null ? queue.range().firstId() : first.id) < ends.getOrDefault(0L, 0L)) {
+            return new HeadRun(List.of(), 0, 0); // a lower priority, and the ids of a run must ascend
+        }
+        int ungrouped =
+                (int) head.tracked().stream().takeWhile(each -> each.group == 0).count();
+        return ungrouped == head.tracked().size() ? head : queue.headRun(ungrouped, maxBytes, time);
+    }
+
+    /** Records messages from {@link #continuation} or {@link #head} that have been leased. */
+    void add(List<TrackedMessage> part) {
+        TrackedMessage last = part.get(part.size() - 1);
+        length = last.group == group ? length + 1 : 1;
+        group = last.group;
+        if (group != 0 || pipelining.sequential()) {
+            ends.put(group, last.id);
+        }
+    }
+
+    /** Stores the end of their run in these messages, once the lease is complete. */
+    void mark(List<TrackedMessage> part) {
+        Long end = ends.get(part.get(0).group);
+        if (end != null) {
+            for (TrackedMessage message : part) {
+                message.runEnd = end;
+                queue.tracked.update(message);
+            }
+        }
+    }
+
+    /** Returns the messages after this one in its run whose deliveries can still be settled. */
+    static List<TrackedMessage> after(QueueData queue, long id, long entry, long runEnd) {
+        List<TrackedMessage> later = new ArrayList<>();
+        for (TrackedMessage message : queue.tracked.from(MessageTable.OPEN_DELIVERY, id + 1)) {
+            if (message.id > runEnd) {
+                break;
+            }
+            if (message.entry == entry && message.runEnd == runEnd) {
+                later.add(message);
+            }
+        }
+        return later;
+    }
+
+    /** Whether a message whose lease has expired is next behind the leased part of its group's run. */
+    static boolean isNextInRun(QueueData queue, TrackedMessage message) {
+        TrackedMessage previous = message.runEnd == 0 ? null : queue.tracked.find(queue.tracked.blockedBy(message));
+        if (previous == null || previous.state != StoredState.LEASED || previous.entry != message.entry) {
+            return false;
+        }
+        TrackedMessage next = queue.tracked.nextInGroup(message.group);
+        return next != null && next.id == message.id;
+    }
+}

@@ -1,0 +1,126 @@
+package io.raftqueue.internal.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftqueue.Deliveries;
+import io.raftqueue.Delivery;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.StaleDeliveryException;
+import io.raftqueue.Worker;
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests {@link RaftQueue#pipelined} on a node and through a client. */
+@Timeout(60)
+class PipeliningTest {
+    private static final Duration LONG = Duration.ofMinutes(10);
+
+    private static void send(RaftQueue<String> queue, int count, int groups) {
+        queue.configure(settings -> settings.lease(LONG).retryDelay(Duration.ZERO));
+        queue.sendAll(
+                IntStream.range(0, count).mapToObj(Integer::toString).toList(),
+                payload -> groups == 0
+                        ? SendOptions.none()
+                        : SendOptions.none().group("g" + Integer.parseInt(payload) % groups));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"MEMBER, 0", "MEMBER, 1", "CLIENT, 0", "CLIENT, 1"})
+    void aNackReleasesTheRestOfItsRun(AccessMode mode, int groups) throws InterruptedException {
+        try (var fixture = new SingleNodeFixture(mode)) {
+            RaftQueue<String> queue = fixture.queue().pipelined();
+            send(queue, 5, groups);
+            List<Delivery<String>> run = queue.lease(5, LONG).all();
+            assertThat(run).map(Delivery::payload).containsExactly("0", "1", "2", "3", "4");
+
+            run.get(0).ack();
+            run.get(1).nack();
+
+            assertThatThrownBy(run.get(2)::ack).isInstanceOf(StaleDeliveryException.class);
+            queue.lease(5, LONG).ackAll();
+            assertThat(queue.lease(5, LONG).all()).map(Delivery::deliveryCount).containsExactly(1, 1, 1);
+            assertThat(fixture.node.queueStats("orders").redelivered()).isEqualTo(1);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"MEMBER", "CLIENT"})
+    void callersThatWaitTogetherShareNoGroup(AccessMode mode) {
+        try (var fixture = new SingleNodeFixture(mode)) {
+            RaftQueue<String> queue = fixture.queue().pipelined();
+            List<CompletableFuture<Deliveries<String>>> callers =
+                    List.of(queue.leaseAsync(2, LONG), queue.leaseAsync(2, LONG), queue.leaseAsync(2, LONG));
+
+            send(queue, 9, 3);
+
+            assertThat(callers)
+                    .map(caller ->
+                            caller.join().all().stream().map(Delivery::payload).toList())
+                    .containsExactlyInAnyOrder(List.of("0", "3"), List.of("1", "4"), List.of("2", "5"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "MEMBER, 0, 1, 1",
+        "CLIENT, 0, 1, 1",
+        "MEMBER, 3, 8, 1",
+        "CLIENT, 3, 8, 1",
+        "CLIENT, 1, 2, 10",
+        "MEMBER, 3, 2, 10"
+    })
+    void aWorkerLeasesAheadAndKeepsTheOrderThroughFailures(
+            AccessMode mode, int groups, int concurrency, int batchSize) {
+        int count = 600;
+        Map<Integer, List<Integer>> succeeded = new ConcurrentHashMap<>();
+        var mostLeased = new AtomicLong();
+        try (var fixture = new SingleNodeFixture(mode)) {
+            RaftQueue<String> queue = fixture.queue().pipelined();
+            send(queue, count, groups);
+            Worker worker = queue.subscribe(WorkerOptions.of(concurrency), batchSize, Duration.ZERO, batch -> {
+                mostLeased.accumulateAndGet(fixture.node.queueStats("orders").leased(), Math::max);
+                for (Delivery<String> delivery : batch) {
+                    int number = Integer.parseInt(delivery.payload());
+                    if (number % 97 == 50 && delivery.deliveryCount() == 1) {
+                        delivery.nack();
+                        batch.all().stream()
+                                .dropWhile(each -> each != delivery)
+                                .skip(1)
+                                .forEach(Delivery::release);
+                        return;
+                    }
+                    succeeded
+                            .computeIfAbsent(
+                                    number % Math.max(1, groups),
+                                    group -> Collections.synchronizedList(new ArrayList<>()))
+                            .add(number);
+                }
+            });
+            try (worker) {
+                await().atMost(Duration.ofSeconds(50))
+                        .until(() -> fixture.node.queueStats("orders").acked() == count);
+            }
+        }
+
+        assertThat(succeeded.values())
+                .allSatisfy(numbers ->
+                        assertThat(numbers).hasSize(count / Math.max(1, groups)).isSorted());
+        assertThat(mostLeased).hasValueGreaterThan(Math.max(2, groups));
+    }
+}

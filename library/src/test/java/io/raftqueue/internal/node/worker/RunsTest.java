@@ -1,0 +1,110 @@
+package io.raftqueue.internal.node.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftqueue.WorkerOptions;
+import io.raftqueue.internal.node.worker.SimulatedWorker.Ending;
+import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the speed and order of pipelined workers, in simulated time. {@link SimulatedWorker} checks the order of groups. */
+@Tag("deterministic")
+class RunsTest {
+    private final SimulatedQueue queue = new SimulatedQueue();
+
+    @BeforeEach
+    void pipeline() {
+        queue.pipelined = true;
+    }
+
+    /** Returns a worker with a round trip of 2 ms. */
+    private SimulatedWorker worker(int concurrency, int batchSize, int handlingMicros) {
+        var worker = new SimulatedWorker(queue, WorkerOptions.of(concurrency), batchSize, Duration.ZERO);
+        worker.latency = () -> 1_000_000;
+        worker.handlingNanos = message -> handlingMicros * 1_000L;
+        return worker;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 1, 1, 20, 30000",
+        "0, 1, 1, 1000, 950",
+        "1, 1, 1, 20, 20000",
+        "4, 8, 1, 20, 50000",
+        "4, 8, 1, 1000, 2500",
+        "1, 1, 100, 100, 50000"
+    })
+    void orderedHandlersDoNotWaitForTheNetwork(
+            int groups, int concurrency, int batchSize, int handlingMicros, int minPerSecond) {
+        queue.groups = groups;
+        queue.send(minPerSecond, 100);
+        SimulatedWorker worker = worker(concurrency, batchSize, handlingMicros);
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(queue.elapsed()).isLessThan(Duration.ofSeconds(1));
+        assertThat(worker.released).isZero();
+    }
+
+    @Test
+    void oneHandlerKeepsTheOrderThroughFailuresPausesAndSlowMessages() {
+        queue.send(5_000, 100);
+        SimulatedWorker worker = worker(1, 1, 20);
+        worker.ending =
+                message -> message.id() % 500 == 0 && message.deliveryCount() == 1 ? Ending.THROWS : Ending.RETURNS;
+        worker.handlingNanos = message -> message.id() % 1_700 == 0 ? 400_000_000 : 20_000;
+
+        queue.runUntil(() -> queue.acked > 300);
+        worker.report(worker.machine::pause);
+        worker.report(worker.machine::resume);
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.startedIds).hasSize(5_010).isSorted();
+    }
+
+    @Test
+    void aHotGroupKeepsNoOtherGroupWaiting() {
+        queue.groups = 1;
+        queue.send(20_000, 100);
+        SimulatedWorker worker = worker(4, 1, 1_000);
+        queue.runUntil(() -> queue.acked > 500);
+
+        queue.groups = 1_000_000;
+        queue.send(3, 100);
+        queue.runFor(Duration.ofMillis(20));
+
+        assertThat(worker.startedIds).contains(20_001L, 20_002L, 20_003L);
+    }
+
+    @Test
+    void workersWithOneHandlerShareTheGroups() {
+        queue.groups = 2;
+        queue.send(2_000, 100);
+        SimulatedWorker one = worker(1, 1, 1_000);
+        SimulatedWorker other = worker(1, 1, 1_000);
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(one.startedIds.size()).isBetween(700, 1_300);
+        assertThat(other.startedIds.size()).isBetween(700, 1_300);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1, 1", "1, 1, 100", "4, 8, 1"})
+    void aPoisonMessageInARunDiesAlone(int groups, int concurrency, int batchSize) {
+        queue.groups = groups;
+        queue.maxDeliveries = 4;
+        queue.send(5_000, 100);
+        while (!queue.isEmpty()) {
+            SimulatedWorker worker = worker(concurrency, batchSize, 20);
+            worker.crashes = message -> message.id() == 3_010;
+            queue.runUntil(() -> worker.crashed || queue.isEmpty());
+        }
+
+        assertThat(queue.dead).containsExactly(3_010L);
+    }
+}
