@@ -30,6 +30,7 @@ final class CallbackThreads implements Executor {
     private final ScheduledExecutorService timer;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean watched = new AtomicBoolean();
+    private final AtomicInteger unfinished = new AtomicInteger();
     private final AtomicInteger extraThreads = new AtomicInteger();
 
     CallbackThreads(String name, ScheduledExecutorService timer, Supervisor supervisor) {
@@ -51,8 +52,11 @@ final class CallbackThreads implements Executor {
 
     @Override
     public void execute(Runnable task) {
+        boolean alone = unfinished.getAndIncrement() == 0;
         waiting.add(task);
-        watch();
+        if (!alone) { // otherwise nothing can block it, and the check would only wake the timer
+            watch();
+        }
         try {
             pool.execute(this::runNext);
         } catch (RejectedExecutionException e) {
@@ -64,7 +68,11 @@ final class CallbackThreads implements Executor {
     private boolean runNext() {
         Runnable next = waiting.poll();
         if (next != null) {
-            next.run();
+            try {
+                next.run();
+            } finally {
+                unfinished.decrementAndGet();
+            }
         }
         return next != null;
     }

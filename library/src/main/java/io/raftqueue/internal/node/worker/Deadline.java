@@ -13,6 +13,10 @@ final class Deadline {
         }
     }
 
+    void clear() {
+        set = false;
+    }
+
     boolean isSet() {
         return set;
     }

@@ -83,11 +83,13 @@ final class Settlements<M extends HeldMessage> {
      */
     void flushPaced(int maxHeld, long now) {
         ackInterval.expire(now);
-        if (!ackInterval.isSet()
-                || gatheredAcks.size() > maxHeld
-                || gatheredAcks.stream().anyMatch(HeldMessage::isAckUrgent)) {
+        if (!ackInterval.isSet() || gatheredAcks.size() > maxHeld || isAnyAckUrgent()) {
             flush(now);
         }
+    }
+
+    boolean isAnyAckUrgent() {
+        return gatheredAcks.stream().anyMatch(HeldMessage::isAckUrgent);
     }
 
     /** Submits the gathered acks. */

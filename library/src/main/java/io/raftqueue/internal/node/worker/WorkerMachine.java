@@ -118,6 +118,7 @@ final class WorkerMachine<M extends HeldMessage> {
     private final Deadline leaseCheck = new Deadline();
     private final Deadline prefetchCheck = new Deadline();
     private final Deadline cancellation = new Deadline();
+    private final Deadline ackHold = new Deadline();
 
     /** The earliest {@link #tick} that was requested. */
     private final Deadline wake = new Deadline();
@@ -679,7 +680,28 @@ final class WorkerMachine<M extends HeldMessage> {
     }
 
     private void flushAcks(long now) {
+        if (awaitsMoreAcks(now)) {
+            return;
+        }
+        ackHold.clear();
         settlements.flushPaced(state == State.ACTIVE && supply == Supply.DRAINED ? concurrency / 2 : 0, now);
+    }
+
+    /**
+     * Returns whether to hold back the acks of groups for handlers that are about to finish. The groups then share one round
+     * trip, instead of taking turns with two.
+     */
+    private boolean awaitsMoreAcks(long now) {
+        if (state != State.ACTIVE
+                || supply != Supply.DRAINED
+                || (running.isEmpty() && buffer.size() == 0)
+                || prefetch.isInRuns()
+                || !prefetch.isNetworkBound()
+                || !settlements.isAnyAckUrgent()) {
+            return false;
+        }
+        ackHold.setNoLaterThan(now + prefetch.roundTripNanos() / 4);
+        return ackHold.remaining(now) > 0;
     }
 
     private void requestThread(long now) {
@@ -812,7 +834,9 @@ final class WorkerMachine<M extends HeldMessage> {
             leaseCheck.setNoLaterThan(now + MIN_CHECK_INTERVAL_NANOS);
         }
         long delay = Math.min(buffer.fillRemaining(now), settlements.untilRetry(now));
-        delay = Math.min(delay, settlements.untilFlush(now));
+        delay = Math.min(
+                delay,
+                ackHold.isSet() && !settlements.isAnyInFlight() ? ackHold.remaining(now) : settlements.untilFlush(now));
         delay = Math.min(delay, Math.min(leaseBackoff.remaining(now), startBackoff.remaining(now)));
         delay = Math.min(delay, Math.min(renewalBackoff.remaining(now), cancellation.remaining(now)));
         delay = Math.min(delay, Math.min(leaseCheck.remaining(now), prefetchCheck.remaining(now)));

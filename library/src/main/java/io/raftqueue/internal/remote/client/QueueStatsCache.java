@@ -70,7 +70,8 @@ final class QueueStatsCache {
                 before[0] = last;
                 return last == null || next.requestedAt() - last.requestedAt() >= 0 ? next : last;
             });
-            if (stats != null && stats.hasMoreAvailableThan(before[0] == null ? null : before[0].stats())) {
+            // The first stats come with the format level, which a waiting lease needs.
+            if (before[0] == null || (stats != null && stats.hasMoreAvailableThan(before[0].stats()))) {
                 notifyListeners(queue);
             }
         });

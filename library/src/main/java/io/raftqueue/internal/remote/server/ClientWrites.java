@@ -69,6 +69,7 @@ final class ClientWrites {
         List<Command> allowed = new ArrayList<>(commands.size() + 2);
         Map<Integer, RuntimeException> refused = new HashMap<>();
         Set<String> sentTo = new LinkedHashSet<>();
+        Set<String> acknowledged = new LinkedHashSet<>();
         for (int i = 0; i < commands.size(); i++) {
             Command command = commands.get(i);
             try {
@@ -78,13 +79,17 @@ final class ClientWrites {
                         request.session(), request.batch().serial(), request.firstPosition() + i, supported(command)));
                 if (CommandChecks.role(command) == ClientRole.SEND) {
                     sentTo.add(command.queue());
+                } else if (command instanceof DeliveryCommand.Ack) {
+                    acknowledged.add(command.queue());
+                } else if (CommandChecks.maxFetchMessages(command) > 0) {
+                    acknowledged.remove(command.queue()); // it gets what the acks unblock
                 }
             } catch (RuntimeException e) {
                 refused.put(i, e);
             }
         }
         Iterator<CompletableFuture<Result>> submitted =
-                submitWithLeases(allowed, sentTo).iterator();
+                submitWithLeases(allowed, sentTo, acknowledged).iterator();
         sequencer.onSubmitted(request);
 
         List<String> queues = new ArrayList<>(commands.size());
@@ -107,16 +112,13 @@ final class ClientWrites {
      * Submits the commands, followed by the leases of clients that wait for these queues, so that a message reaches its
      * handler after one commit instead of two. Returns the results of the commands first.
      */
-    private List<CompletableFuture<Result>> submitWithLeases(List<Command> commands, Set<String> sentTo) {
+    private List<CompletableFuture<Result>> submitWithLeases(
+            List<Command> commands, Set<String> sentTo, Set<String> acknowledged) {
         int next = commands.size();
         List<Turn> turns = new ArrayList<>(1);
-        for (String queue : sentTo) {
-            Turn turn = waiting.startTurnBehindSend(queue);
-            if (turn != null) {
-                turns.add(turn);
-                commands.addAll(leaseCommands(Objects.requireNonNull(turn.lease)));
-            }
-        }
+        sentTo.forEach(queue -> waiting.startTurnEarly(queue, false, turns));
+        acknowledged.forEach(queue -> waiting.startTurnEarly(queue, true, turns));
+        turns.forEach(turn -> commands.addAll(leaseCommands(Objects.requireNonNull(turn.lease))));
         long now = backend.clock().nanoTime();
         List<CompletableFuture<Result>> results = submit(commands);
         for (Turn turn : turns) {

@@ -53,7 +53,7 @@ final class WaitingClients {
         /** The lease to apply now, after which {@link #end} must be called; null if the client is only signalled. */
         final @Nullable AwaitLease lease;
 
-        /** Set if the lease has already been submitted, behind a send. */
+        /** Set if the lease has already been submitted, behind a send or an ack. */
         @Nullable
         Submission submission;
 
@@ -120,29 +120,34 @@ final class WaitingClients {
     }
 
     /**
-     * Starts the turn of the first waiter before a send to this queue is applied, so that its lease can be in the same
-     * log entry. Returns null unless that waiter wants a lease. The caller completes {@link Waiter#woken}.
+     * Starts the turn of the first waiter before a command is applied that will make a message available, so that its lease
+     * can be in the same log entry. Does nothing unless that waiter wants a lease.
+     *
+     * @param afterAck whether the command is an ack, which may unblock a group; otherwise it is a send
+     * @param started receives the turn. The caller completes {@link Waiter#woken}
      */
-    @Nullable
-    Turn startTurnBehindSend(String queue) {
-        if (!waitQueues.containsKey(queue)) {
-            return null;
-        }
-        ReplicatedQueueStats stats = backend.queueStats(queue);
+    void startTurnEarly(String queue, boolean afterAck, List<Turn> started) {
+        ReplicatedQueueStats stats = waitQueues.containsKey(queue) ? backend.queueStats(queue) : null;
         if (stats == null
                 || !mayLease(stats)
                 || stats.settings().get(Setting.PAUSED) == 1
                 || stats.settings().limitsDeliveries()
-                || stats.settings().get(Setting.DELAY) > 0) {
-            return null;
+                || (afterAck
+                        ? stats.deliveries().blocked() == 0
+                        : stats.settings().get(Setting.DELAY) > 0)) {
+            return;
         }
         synchronized (this) {
             WaitQueue waitQueue = waitQueues.get(queue);
             if (waitQueue == null || waitQueue.waiting.isEmpty()) {
-                return null;
+                return;
             }
             Waiter first = waitQueue.waiting.keySet().iterator().next();
-            return first.lease == null ? null : startTurn(new Turn(first, queue, first.lease), waitQueue);
+            // Most acks of a run leave its group blocked.
+            if (first.lease != null
+                    && !(afterAck && first.lease.lease().pipelining().isEnabled())) {
+                started.add(startTurn(new Turn(first, queue, first.lease), waitQueue));
+            }
         }
     }
 

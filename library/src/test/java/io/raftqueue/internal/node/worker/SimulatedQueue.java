@@ -320,7 +320,7 @@ final class SimulatedQueue {
     private void unblock(TreeMap<Long, Stored> group) {
         if (!group.isEmpty()
                 && !leased.containsKey(group.firstKey())
-                && leased.values().stream().noneMatch(each -> each.group == group)) {
+                && leased.keySet().stream().noneMatch(group::containsKey)) {
             ready.put(group.firstKey(), group.firstEntry().getValue());
         }
     }
