@@ -2,6 +2,7 @@ package io.raftqueue.server.benchmark;
 
 import io.raftqueue.benchmark.InterleavedComparison;
 import io.raftqueue.server.benchmark.BrokerClient.Handlers;
+import io.raftqueue.server.benchmark.BrokerClient.Order;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -33,8 +34,15 @@ final class BesideRabbitIT {
     private record Case(String label, Measurement measurement) {}
 
     private static final List<Case> CASES = List.of(
-            new Case("sends/s, 64 in flight", system -> system.sendsPerSecond(64)),
-            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(256)),
+            new Case("sends/s, 64 in flight", system -> system.sendsPerSecond(0, 64)),
+            new Case("sends/s, 256 in flight", system -> system.sendsPerSecond(0, 256)),
+            new Case("sends/s, 4 in flight, 2 ms away", system -> system.sendsPerSecond(2, 4)),
+            new Case("sends/s, 30 clients with 1 in flight", system -> system.fleetSendsPerSecond(30)),
+            inOrder("1 handler, pipelined", 1, new Order(true, 0, 1), Duration.ZERO, 60_000),
+            inOrder("1 handler of 1 ms, pipelined", 1, new Order(true, 0, 1), Duration.ofMillis(1), 3_000),
+            inOrder("4 groups, pipelined", 8, new Order(true, 4, 1), Duration.ZERO, 40_000),
+            inOrder("1 group in batches, pipelined", 1, new Order(true, 1, 100), Duration.ZERO, 40_000),
+            inOrder("4 groups by default", 8, new Order(false, 4, 1), Duration.ZERO, 20_000),
             new Case(
                     "handled/s, 64 at a time",
                     system -> system.handledPerSecond(0, new Handlers(64, 64, false), Duration.ZERO, 40_000)),
@@ -59,6 +67,12 @@ final class BesideRabbitIT {
                     "MB/s, 512 KiB sends, 20 ms away",
                     system -> system.smallBesideLarge(20).bulkMegabytesPerSecond()),
             new Case("MB/s, 256 KiB sends", system -> system.megabytesPerSecond(256 << 10, 32)));
+
+    private static Case inOrder(String label, int handlers, Order order, Duration work, int backlog) {
+        return new Case(
+                "handled/s in order, 2 ms away, " + label,
+                system -> system.handledPerSecond(2, new Handlers(handlers, PREFETCH, false, order), work, backlog));
+    }
 
     @TempDir
     Path directory;

@@ -19,11 +19,24 @@ interface BrokerClient extends AutoCloseable {
      *
      * @param prefetch RabbitMQ's limit; RaftQueue runs with its defaults
      * @param blocks whether the handler blocks, so that it needs a thread of its own
+     * @param order how RaftQueue keeps the order; RabbitMQ's one consumer does so anyway, unless its handlers block
      */
-    record Handlers(int count, int prefetch, boolean blocks) {}
+    record Handlers(int count, int prefetch, boolean blocks, Order order) {
+        Handlers(int count, int prefetch, boolean blocks) {
+            this(count, prefetch, blocks, new Order(false, 0, 1));
+        }
+    }
+
+    /** @param groups the number of groups that the messages are spread over, or 0 */
+    record Order(boolean pipelined, int groups, int batchSize) {}
 
     /** The future completes when the message is confirmed. Only one thread may send to each queue. */
     CompletableFuture<?> send(String queue, byte[] payload);
+
+    /** Sends to {@link #QUEUE} in a group, if the system has groups. */
+    default CompletableFuture<?> sendInGroup(long group, byte[] payload) {
+        return send(QUEUE, payload);
+    }
 
     /** Consumes {@link #QUEUE} until the result is closed. */
     AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) throws IOException;

@@ -2,7 +2,10 @@ package io.raftqueue.server.benchmark;
 
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
+import io.raftqueue.WorkerOptions;
 import io.raftqueue.codec.PayloadCodec;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,8 +30,21 @@ final class RaftQueueBrokerClient implements BrokerClient {
     }
 
     @Override
+    public CompletableFuture<?> sendInGroup(long group, byte[] payload) {
+        return queue(QUEUE).sendAsync(payload, SendOptions.none().group("g" + group));
+    }
+
+    @Override
     public AutoCloseable consume(Handlers handlers, Consumer<byte[]> handler) {
-        return queue(QUEUE).subscribe(handlers.count(), delivery -> handler.accept(delivery.payload()));
+        RaftQueue<byte[]> queue = handlers.order().pipelined() ? queue(QUEUE).pipelined() : queue(QUEUE);
+        int batchSize = handlers.order().batchSize();
+        return batchSize == 1
+                ? queue.subscribe(handlers.count(), delivery -> handler.accept(delivery.payload()))
+                : queue.subscribe(
+                        WorkerOptions.of(handlers.count()),
+                        batchSize,
+                        Duration.ZERO,
+                        batch -> batch.forEach(delivery -> handler.accept(delivery.payload())));
     }
 
     @Override

@@ -23,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Runs workloads against one cluster. Each lasts {@code -Dbenchmark.millis}, and leaves the queues empty. Clients stay
@@ -44,6 +45,7 @@ final class Workloads implements AutoCloseable {
     private final int port;
     private final BrokerClient.Factory factory;
     private final Map<Integer, Clients> byDelay = new HashMap<>();
+    private final List<BrokerClient> fleet = new ArrayList<>();
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
     /** @param port the port of the leader */
@@ -88,16 +90,33 @@ final class Workloads implements AutoCloseable {
         clients(0).producer().purge(BULK_QUEUE);
     }
 
-    double sendsPerSecond(int inFlight) throws Exception {
-        return sendsPerSecond(SMALL, inFlight);
+    double sendsPerSecond(int delayMillis, int inFlight) throws Exception {
+        return sendsPerSecond(delayMillis, SMALL, inFlight);
+    }
+
+    /** Each client has one send in flight. */
+    double fleetSendsPerSecond(int size) throws Exception {
+        while (fleet.size() < size) {
+            fleet.add(opened(factory.connect(port)));
+        }
+        List<FutureTask<Load.Stats>> senders = fleet.subList(0, size).stream()
+                .map(client -> new FutureTask<>(() -> send(client, QUEUE, SMALL, 1)))
+                .toList();
+        senders.forEach(sender -> new Thread(sender, "sender").start());
+        double rate = 0;
+        for (FutureTask<Load.Stats> sender : senders) {
+            rate += sender.get().perSecond();
+        }
+        purge();
+        return rate;
     }
 
     double megabytesPerSecond(int bytes, int inFlight) throws Exception {
-        return sendsPerSecond(bytes, inFlight) * bytes / 1e6;
+        return sendsPerSecond(0, bytes, inFlight) * bytes / 1e6;
     }
 
-    private double sendsPerSecond(int bytes, int inFlight) throws Exception {
-        Load.Stats stats = send(clients(0).producer(), QUEUE, bytes, inFlight);
+    private double sendsPerSecond(int delayMillis, int bytes, int inFlight) throws Exception {
+        Load.Stats stats = send(clients(delayMillis).producer(), QUEUE, bytes, inFlight);
         purge();
         return stats.perSecond();
     }
@@ -116,7 +135,14 @@ final class Workloads implements AutoCloseable {
     double handledPerSecond(int delayMillis, Handlers handlers, Duration work, int backlog) throws Exception {
         BrokerClient filler = clients(0).producer();
         byte[] payload = payload(SMALL);
-        Load.run(1_024, backlog, () -> filler.send(QUEUE, payload));
+        int groups = handlers.order().groups();
+        var sent = new AtomicLong();
+        Load.run(
+                1_024,
+                backlog,
+                () -> groups == 0
+                        ? filler.send(QUEUE, payload)
+                        : filler.sendInGroup(sent.getAndIncrement() % groups, payload));
         var remaining = new CountDownLatch(backlog);
         var first = new CompletableFuture<Long>();
         double rate;
