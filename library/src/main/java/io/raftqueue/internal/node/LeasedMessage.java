@@ -48,6 +48,8 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
     /** Whether this delivery is known to be settled or stale, so that no further command for it has any effect. */
     volatile boolean ended;
 
+    private volatile boolean returned;
+
     @GuardedBy("this")
     private @Nullable Message<T> message;
 
@@ -90,7 +92,24 @@ final class LeasedMessage<T> implements LeasedDelivery<T> {
 
     @Override
     public boolean isAckUrgent() {
-        return (fetched.body() != null && fetched.body().group() != null) || leases.isBounded();
+        return hasGroup() || leases.isBounded();
+    }
+
+    @Override
+    public boolean hasGroup() {
+        return fetched.body() != null && fetched.body().group() != null;
+    }
+
+    @Override
+    public boolean isReturned() {
+        return returned;
+    }
+
+    @Override
+    public void onSubmitted(Settlement settlement) {
+        if (!ended && (settlement.kind() == Settlement.Kind.NACK || settlement.kind() == Settlement.Kind.RELEASE)) {
+            returned = true;
+        }
     }
 
     @Override

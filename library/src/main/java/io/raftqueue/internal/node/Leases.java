@@ -181,6 +181,7 @@ final class Leases<T> implements WorkSource<T> {
                 batch.get(0).fetched.queueUid(),
                 batch.stream().map(LeasedMessage::deliveryId).toList(),
                 settlement); // may throw
+        batch.forEach(item -> item.onSubmitted(settlement)); // before the response can end them
         CompletableFuture<List<LeasedDelivery<T>>> done = Calls.completeOn(
                 result,
                 response -> {
@@ -324,6 +325,7 @@ final class Leases<T> implements WorkSource<T> {
 
     /** Settles deliveries by receipt, and returns the stale receipts. */
     CompletableFuture<List<String>> settle(Collection<String> receipts, Settlement settlement) {
+        node.workers.onSettling(receipts, settlement);
         return withReceiptSecret(() -> settleReceipts(receipts, settlement));
     }
 

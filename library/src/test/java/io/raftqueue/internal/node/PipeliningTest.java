@@ -8,10 +8,17 @@ import io.raftqueue.Deliveries;
 import io.raftqueue.Delivery;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.SendOptions;
+import io.raftqueue.Settlement;
 import io.raftqueue.StaleDeliveryException;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.node.SingleNodeFixture.AccessMode;
+import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.replica.LoggedLines;
+import io.raftqueue.internal.time.ManualClock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,12 +26,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@link RaftQueue#pipelined} on a node and through a client. */
 @Timeout(60)
@@ -122,5 +132,82 @@ class PipeliningTest {
                 .allSatisfy(numbers ->
                         assertThat(numbers).hasSize(count / Math.max(1, groups)).isSorted());
         assertThat(mostLeased).hasValueGreaterThan(Math.max(2, groups));
+    }
+
+    @Test
+    void aNackEndsABatchThatSeveralResponsesFilled() {
+        List<String> succeeded = new CopyOnWriteArrayList<>();
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> queue = fixture.queue().pipelined();
+            send(queue, 2, 0);
+            Worker worker = queue.subscribe(WorkerOptions.of(1), 4, LONG, batch -> {
+                for (Delivery<String> delivery : batch) {
+                    if (delivery.payload().equals("0") && delivery.deliveryCount() == 1) {
+                        delivery.nack();
+                        return;
+                    }
+                    succeeded.add(delivery.payload());
+                }
+            });
+            try (worker) {
+                await().until(() -> fixture.node.queueStats("orders").leased() == 2);
+                queue.sendAll(List.of("2", "3"));
+                await().until(() -> fixture.node.queueStats("orders").acked() >= 2);
+            }
+        }
+
+        assertThat(succeeded).containsExactly("0", "1", "2", "3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNackEndsTheRunIfItIsByReceiptOrFollowedByAnAck(boolean byReceipt) {
+        List<String> started = new CopyOnWriteArrayList<>();
+        try (var fixture = new SingleNodeFixture()) {
+            RaftQueue<String> queue = fixture.queue().pipelined();
+            send(queue, 3, 1);
+            Worker worker = queue.subscribe(WorkerOptions.of(1).prefetch(10), delivery -> {
+                started.add(delivery.payload());
+                if (started.size() == 1 && byReceipt) {
+                    queue.settleAsync(List.of(delivery.receipt()), Settlement.nack(null))
+                            .join();
+                } else if (started.size() == 1) {
+                    delivery.nack();
+                    var unused = delivery.ackAsync(); // as in a finally block
+                }
+            });
+            try (worker) {
+                await().until(() -> fixture.node.queueStats("orders").acked() == 3);
+            }
+        }
+
+        assertThat(started).containsExactly("0", "0", "1", "2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 10, 1", "false, 0, 0", "true, 10, 0"})
+    void aWorkerThatWaitsForTheNetworkAdvisesPipeliningOnce(boolean pipelined, int roundTripMillis, int lines) {
+        var clock = new ManualClock();
+        var replica = new InMemoryReplica(SingleNodeFixture.options(1_000), clock) {
+            @Override
+            protected Result apply(Command command) {
+                if (command.unwrap() instanceof DeliveryCommand.Ack) {
+                    clock.advance(Duration.ofMillis(roundTripMillis));
+                }
+                return super.apply(command);
+            }
+        };
+        try (var logged = new LoggedLines("io.raftqueue.internal.node.worker.HandlingWorker");
+                ReplicatedNode node = ReplicatedNode.withBackend(replica.options(), clock, options -> replica)) {
+            RaftQueue<String> queue = node.queue("orders", PayloadCodec.string());
+            send(queue, 1_200, 0);
+            try (Worker worker = (pipelined ? queue.pipelined() : queue)
+                    .subscribe(WorkerOptions.of(1).prefetch(0), delivery -> {})) {
+                await().atMost(Duration.ofSeconds(50))
+                        .until(() -> node.queueStats("orders").acked() == 1_200);
+            }
+
+            assertThat(logged.drain()).hasSize(lines).allMatch(line -> line.contains("RaftQueue.pipelined()"));
+        }
     }
 }

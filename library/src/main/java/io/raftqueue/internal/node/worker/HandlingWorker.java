@@ -442,6 +442,7 @@ final class HandlingWorker<T> implements Worker {
 
     /** Runs the handler, and returns what to do with the messages that it did not settle. Never throws. */
     private Settlement handle(HandlerContext context, Invocation<LeasedDelivery<T>> invocation) {
+        context.messages = invocation.messages;
         context.submittedCommand = false;
         // A user's executor may hand over an interrupted thread.
         boolean before = options.executor() != null && context.thread.isInterrupted();

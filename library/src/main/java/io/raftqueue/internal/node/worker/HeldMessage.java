@@ -21,6 +21,9 @@ public interface HeldMessage {
     /** Identifies the messages of its response that must start in order: the id of the last of them, or 0 for none. */
     long runEnd();
 
+    /** Whether it belongs to a message group. */
+    boolean hasGroup();
+
     /** The full length of its lease. */
     long leaseNanos();
 
@@ -29,6 +32,9 @@ public interface HeldMessage {
 
     /** Whether a settlement was submitted for it. */
     boolean isSettled();
+
+    /** Whether a nack or release was submitted for it, whatever was submitted afterwards. */
+    boolean isReturned();
 
     /** Whether this delivery is known to be settled or stale, so that further commands have no effect. */
     boolean hasEnded();

@@ -77,6 +77,26 @@ final class Invocation<M extends HeldMessage> {
         return false;
     }
 
+    /** Returns whether a message of a run has been redelivered or removed, so that those behind it are out of turn. */
+    boolean hasStaleMessageOfRun() {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).runEnd() != 0 && messages.get(i).hasEnded()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns whether the handler has nacked or released one of its messages. */
+    boolean isAnyReturned() {
+        for (int i = 0; i < messages.size(); i++) {
+            if (messages.get(i).isReturned()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Names at least one message for the log. */
     static String describe(List<?> messages) {
         return messages.get(0) + (messages.size() == 1 ? "" : " with " + (messages.size() - 1) + " more");

@@ -66,11 +66,11 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         bytes += invocation.bytes;
     }
 
-    /** Returns the first invocation, after dropping deliveries that have become stale from the front of the buffer. */
+    /** Returns the first invocation, after dropping stale deliveries from the front of the buffer, except those of runs. */
     @Nullable
     Invocation<M> first() {
         for (Invocation<M> first = invocations.peek(); first != null; first = invocations.peek()) {
-            first.messages.removeIf(HeldMessage::hasEnded);
+            first.messages.removeIf(message -> message.runEnd() == 0 && message.hasEnded());
             if (!first.messages.isEmpty()) {
                 return first;
             }
@@ -109,16 +109,22 @@ final class InvocationBuffer<M extends HeldMessage> implements Iterable<Invocati
         return removed;
     }
 
+    /** Like {@link #remove(int, int, boolean, Predicate)}, and keeps no follower that matches. */
+    List<M> remove(int keep, boolean sequential, Predicate<Invocation<M>> filter) {
+        return remove(keep, 0, sequential, filter);
+    }
+
     /**
      * Removes the matching invocations with their followers, and returns their messages.
      *
      * @param keep the number of first invocations to keep in any case. Followers count after all others
+     * @param maxFollowers how many of these may be followers
      * @param sequential whether all later invocations must go with a removed one, because they would overtake it
      */
-    List<M> remove(int keep, boolean sequential, Predicate<Invocation<M>> filter) {
+    List<M> remove(int keep, int maxFollowers, boolean sequential, Predicate<Invocation<M>> filter) {
         List<M> removed = new ArrayList<>();
         int size = invocations.size();
-        int keepFollowers = keep - size;
+        int keepFollowers = Math.min(maxFollowers, keep - size);
         for (Invocation<M> invocation : started) {
             keepFollowers = trim(invocation, keepFollowers, filter, removed);
         }

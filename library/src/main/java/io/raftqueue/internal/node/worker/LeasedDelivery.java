@@ -23,4 +23,7 @@ public interface LeasedDelivery<T> extends Delivery<T>, HeldMessage {
     /** The last attempt to settle it, unless that was an ack with sends. */
     @Nullable
     Attempt<T> lastAttempt();
+
+    /** Records a settlement of this delivery, also one by receipt, for {@link #isReturned}. */
+    void onSubmitted(Settlement settlement);
 }

@@ -345,6 +345,7 @@ final class WorkerMachine<M extends HeldMessage> {
         prefetch.shrinkTo(window);
         List<M> surplus = buffer.remove(
                 freeSlots() + window / batchSize,
+                window / batchSize, // a free handler does not start a follower
                 isSequential(),
                 invocation ->
                         invocation.prefetched && invocation.messages.stream().anyMatch(prefetch::isAtRisk));
@@ -478,10 +479,10 @@ final class WorkerMachine<M extends HeldMessage> {
         }
         List<M> givenUp = new ArrayList<>(0);
         List<M> unsettled = outcome.unsettled();
-        if (acked && outcome.submitted().stream().noneMatch(Settlements.Command::returnsMessages)) {
+        if (acked && !invocation.isAnyReturned()) {
             buffer.onSucceeded(invocation);
         } else {
-            unsettled = acked && !abandoned ? withoutOvertaking(invocation, outcome, givenUp) : unsettled;
+            unsettled = acked && !abandoned ? withoutOvertaking(invocation, unsettled, givenUp) : unsettled;
             givenUp.addAll(buffer.onFailed(invocation));
             if (isSequential()) {
                 prefetch.restart();
@@ -514,17 +515,15 @@ final class WorkerMachine<M extends HeldMessage> {
      * Returns the messages of a batch that may be acknowledged. Those behind one that the handler nacked or released go to
      * {@code givenUp}, or their ack could arrive first.
      */
-    private List<M> withoutOvertaking(Invocation<M> invocation, Outcome<M> outcome, List<M> givenUp) {
-        Set<M> returned = new HashSet<>();
-        outcome.submitted().stream()
-                .filter(Settlements.Command::returnsMessages)
-                .forEach(each -> returned.addAll(each.messages));
-        Set<M> unsettled = new LinkedHashSet<>(outcome.unsettled());
+    private List<M> withoutOvertaking(Invocation<M> invocation, List<M> candidates, List<M> givenUp) {
+        Set<M> unsettled = new LinkedHashSet<>(candidates);
         Set<Long> brokenRuns = new HashSet<>();
         for (M message : invocation.messages) {
-            if (message.runEnd() != 0 && returned.contains(message)) {
-                brokenRuns.add(message.runEnd());
-            } else if (brokenRuns.contains(message.runEnd()) && unsettled.remove(message)) {
+            // To the handler, the messages without a group are one run, however many responses filled its batch.
+            long run = message.runEnd() == 0 || message.hasGroup() ? message.runEnd() : -1;
+            if (run != 0 && message.isReturned()) {
+                brokenRuns.add(run);
+            } else if (brokenRuns.contains(run) && unsettled.remove(message)) {
                 givenUp.add(message);
             }
         }
@@ -719,7 +718,7 @@ final class WorkerMachine<M extends HeldMessage> {
 
     /** Returns whether a handler may start the first invocation. If its lease may have expired, it is renewed first. */
     private boolean canStartFirst(long now) {
-        Invocation<M> first = buffer.first();
+        Invocation<M> first = firstIntact(now);
         if (first == null || shedding || buffer.ready(now) == 0) {
             return false;
         }
@@ -731,6 +730,19 @@ final class WorkerMachine<M extends HeldMessage> {
             extendLeases(2 * lastExtensionNanos, now);
         }
         return false;
+    }
+
+    /** Returns the first invocation, after releasing those that would overtake a stale message of their run. */
+    private @Nullable Invocation<M> firstIntact(long now) {
+        for (Invocation<M> first = buffer.first(); first != null; first = buffer.first()) {
+            if (!first.hasStaleMessageOfRun()) {
+                return first;
+            }
+            Invocation<M> broken = first;
+            prefetch.restart();
+            release(buffer.remove(0, isSequential(), invocation -> invocation == broken), now);
+        }
+        return null;
     }
 
     private @Nullable Invocation<M> assignNext(Task<M> task, long now) {

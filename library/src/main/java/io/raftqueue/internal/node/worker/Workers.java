@@ -1,5 +1,6 @@
 package io.raftqueue.internal.node.worker;
 
+import io.raftqueue.Settlement;
 import io.raftqueue.Worker;
 import io.raftqueue.WorkerOptions;
 import io.raftqueue.internal.heap.MemoryLimits;
@@ -7,6 +8,7 @@ import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -106,6 +108,18 @@ public final class Workers {
         HandlerContext context = current.get();
         if (context != null) {
             context.submittedCommand = true;
+        }
+    }
+
+    /** Records that this thread settles deliveries by receipt. They may be those of its handler, and end its run. */
+    public void onSettling(Collection<String> receipts, Settlement settlement) {
+        HandlerContext context = current.get();
+        if (context != null) {
+            for (LeasedDelivery<?> message : context.messages) {
+                if (message.runEnd() != 0 && receipts.contains(message.receipt())) {
+                    message.onSubmitted(settlement);
+                }
+            }
         }
     }
 

@@ -107,4 +107,61 @@ class RunsTest {
 
         assertThat(queue.dead).containsExactly(3_010L);
     }
+
+    /** The worker's own waiting request receives the first of the expired messages, behind those that it can still extend. */
+    @Test
+    void oneHandlerKeepsTheOrderThroughAFreeze() {
+        queue.lease = Duration.ofSeconds(1);
+        queue.send(200, 100);
+        var worker = new SimulatedWorker(queue, WorkerOptions.of(1).prefetch(100), 1, Duration.ZERO);
+        worker.latency = () -> 1_000_000;
+        worker.handlingNanos = message -> 1_000_000;
+        queue.runUntil(() -> queue.waitingRequests() > 0);
+
+        worker.freeze(Duration.ofMillis(1_500));
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.startedIds.stream().distinct()).hasSize(200).isSorted();
+    }
+
+    @Test
+    void aLastAttemptDoesNotWaitInARunWhileHandlersAreFree() {
+        queue.groups = 1;
+        queue.maxDeliveries = 4;
+        queue.send(10, 100);
+        while (!queue.isEmpty()) {
+            SimulatedWorker worker = worker(4, 10, 20);
+            worker.ending = message -> message.deliveryCount() < 4 ? Ending.THROWS : Ending.RETURNS;
+            worker.crashes = message -> message.id() == 1 && message.deliveryCount() == 4;
+            queue.runUntil(() -> worker.crashed || queue.isEmpty());
+        }
+
+        assertThat(queue.dead).containsExactly(1L);
+    }
+
+    @Test
+    void withoutRunsTheAcksOfGroupsTravelTogether() {
+        queue.pipelined = false;
+        queue.groups = 4;
+        queue.send(2_000, 100);
+        SimulatedWorker worker = worker(8, 1, 20);
+        worker.handlingNanos = message -> 20_000 + message.id() % 4 * 50_000;
+
+        queue.runUntil(queue::isEmpty);
+
+        assertThat(worker.ackCommands).isLessThan(550);
+    }
+
+    @Test
+    void withoutRunsASlowHandlerHoldsBackNoAckForLong() {
+        queue.pipelined = false;
+        queue.groups = 4;
+        queue.send(400, 100);
+        SimulatedWorker worker = worker(8, 1, 20);
+        worker.handlingNanos = message -> message.id() == 40 ? 10_000_000_000L : 20_000;
+
+        queue.runFor(Duration.ofMillis(400));
+
+        assertThat(queue.acked).isEqualTo(309);
+    }
 }

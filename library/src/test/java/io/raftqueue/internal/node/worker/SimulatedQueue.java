@@ -132,6 +132,16 @@ final class SimulatedQueue {
         }
 
         @Override
+        public boolean hasGroup() {
+            return stored.group != null;
+        }
+
+        @Override
+        public boolean isReturned() {
+            return false; // the simulated handlers fail only by throwing
+        }
+
+        @Override
         public boolean hasEnded() {
             return ended;
         }

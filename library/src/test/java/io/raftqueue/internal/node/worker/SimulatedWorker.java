@@ -83,6 +83,9 @@ final class SimulatedWorker {
     private final Set<LeaseRequest> open = new HashSet<>();
     private boolean closing;
 
+    /** The events that wait for the end of a {@link #freeze}, or null. */
+    private @Nullable List<LongConsumer> deferred;
+
     SimulatedWorker(SimulatedQueue queue, WorkerOptions options, int batchSize, Duration fill) {
         this(queue, options, batchSize, fill, new Quarantine());
     }
@@ -100,8 +103,20 @@ final class SimulatedWorker {
         return running.size();
     }
 
+    /** Stops the process for a while. Its requests keep waiting at the queue. */
+    void freeze(Duration time) {
+        List<LongConsumer> events = new ArrayList<>();
+        deferred = events;
+        queue.after(time.toNanos(), () -> {
+            deferred = null;
+            events.forEach(this::report);
+        });
+    }
+
     void report(LongConsumer event) {
-        if (!crashed) {
+        if (deferred != null) {
+            deferred.add(event);
+        } else if (!crashed) {
             event.accept(queue.now());
             machine.takeEffects().forEach(this::perform);
             maxUnstarted = Math.max(maxUnstarted, unstarted.size());

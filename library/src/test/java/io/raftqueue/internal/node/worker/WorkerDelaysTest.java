@@ -53,6 +53,16 @@ class WorkerDelaysTest {
         }
 
         @Override
+        public boolean hasGroup() {
+            return false;
+        }
+
+        @Override
+        public boolean isReturned() {
+            return false;
+        }
+
+        @Override
         public boolean hasEnded() {
             return false;
         }
