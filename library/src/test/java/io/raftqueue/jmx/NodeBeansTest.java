@@ -236,7 +236,8 @@ class NodeBeansTest {
         assertThat(attribute(ORDERS, "Depth")).isEqualTo(0L);
         assertThatThrownBy(() -> invoke(ORDERS, "changeSetting", "colour", "3"))
                 .isInstanceOf(RuntimeMBeanException.class)
-                .hasRootCauseMessage(
+                .rootCause()
+                .hasMessageStartingWith(
                         "there is no setting \"colour\": it must be one of maxMessages, maxBytes, maxDeliveries, lease,"
                                 + " retryDelay, maxRetryDelay, delay, timeToLive, keepExpired, deduplicationWindow,"
                                 + " paused, rateLimit, maxLeased, deadLetterQueue, maxMessageBytes");

@@ -238,6 +238,37 @@ public sealed interface ClientRequest {
     }
 
     /**
+     * Applies no-ops at positions of sends that a node has rejected. The response has the results of those that another copy of
+     * the request had applied, and the others can no longer be. Needs format level 8.
+     */
+    record Resolve(long session, long request, List<Position> positions) implements ClientRequest {
+        /** The position of a send, and its queue, for which the client needs the role send. */
+        public record Position(int index, String queue) {}
+
+        @Override
+        public int minVersion() {
+            return VERSION;
+        }
+
+        @Override
+        public void write(WireWriter out, int version) {
+            out.putByte(12).putVarint(session).putVarint(request).putVarint(positions.size());
+            positions.forEach(position -> out.putVarint(position.index()).putString(position.queue()));
+        }
+
+        private static Resolve read(WireReader in) {
+            long session = in.getVarint(1, Long.MAX_VALUE, "session");
+            long request = in.getVarint(1, Long.MAX_VALUE, "request");
+            int max = ClientCommand.MAX_COMMANDS_PER_REQUEST;
+            List<Position> positions = new ArrayList<>();
+            for (int left = in.getCount(1, max, 3, "number of positions"); left > 0; left--) {
+                positions.add(new Position((int) in.getVarint(0, max - 1, "position"), ClientRequest.queue(in)));
+            }
+            return new Resolve(session, request, positions);
+        }
+    }
+
+    /**
      * Long-polls until the queue has messages, then applies the lease at the first position of this request number. A
      * wait that times out writes nothing. A {@link Fence} ends the wait on any node, and recovers a lost response.
      */
@@ -362,6 +393,7 @@ public sealed interface ClientRequest {
             case 9 -> Select.readNamed(in);
             case 10 -> Select.readInDeliveryOrder(in);
             case 11 -> AwaitLease.readAsBatch(in);
+            case 12 -> Resolve.read(in);
             default -> throw in.malformed("its kind is not known to this release");
         };
         if (version < request.minVersion()) {

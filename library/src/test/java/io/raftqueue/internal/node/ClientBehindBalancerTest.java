@@ -11,6 +11,7 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
 import io.raftqueue.simulation.StubServer;
@@ -85,16 +86,14 @@ class ClientBehindBalancerTest {
     }
 
     @Test
-    void rejectedRetryLeavesOutcomeUnknown() {
+    void rejectedRetryGetsTheResultOfTheFirstAttempt() {
         balancer.rule = (connection, request) -> {
             byte[] response = forward(connection, request);
             fixture.replica.full(true);
             return requests.incrementAndGet() == 1 ? StubServer.proxyResponse(502) : response;
         };
 
-        assertThatThrownBy(() -> queue.send("a"))
-                .isInstanceOf(OutcomeUnknownException.class)
-                .hasMessageContaining("no room");
+        assertThat(queue.send("a")).isEqualTo(1);
         assertThat(stored()).containsExactly("a");
     }
 
@@ -138,6 +137,37 @@ class ClientBehindBalancerTest {
         fixture.replica.leaderless(false);
         queue.send("b");
         assertThat(stored()).containsExactly("a", "b");
+    }
+
+    @Test
+    void sendThatAFullNodeRejectsOnlyTheSecondTimeSucceeds() {
+        balancer.rule = (connection, request) -> {
+            byte[] unused = forward(connection, request);
+            fixture.replica.full(true);
+            return forward(connection, request);
+        };
+
+        assertThat(queue.send("a")).isEqualTo(1);
+        assertThatThrownBy(() -> queue.send("rejected twice")).isInstanceOf(StorageFullException.class);
+
+        balancer.rule = this::forward;
+        fixture.replica.full(false);
+        queue.send("b");
+        assertThat(stored()).containsExactly("a", "b");
+    }
+
+    @Test
+    void rejectionThatCannotBeConfirmedIsOutcomeUnknown() {
+        fixture.replica.full(true);
+        balancer.rule = (connection, request) -> {
+            byte[] response = forward(connection, request);
+            fixture.replica.leaderless(new String(request, StandardCharsets.ISO_8859_1).contains("the payload"));
+            return response;
+        };
+
+        assertThatThrownBy(() -> queue.send("the payload"))
+                .isInstanceOf(OutcomeUnknownException.class)
+                .hasMessageContaining("no room");
     }
 
     @Test

@@ -57,6 +57,12 @@ class ClientProtocolTest {
                         new Envelope(
                                 2,
                                 null,
+                                new ClientRequest.Resolve(7, 3, List.of(new ClientRequest.Resolve.Position(5, "q")))),
+                        "02 00 0c 07 03 01 05 0171"),
+                Arguments.of(
+                        new Envelope(
+                                2,
+                                null,
                                 new ClientRequest.AwaitLease(
                                         7, 3, new DeliveryCommand.Lease("q", 8, 9, 0, 10, "w", true, 0), 5)),
                         "02 00 08 07 03 0171 08 09 00 0a 0177 01 05"),

@@ -32,6 +32,7 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
         long notBefore;
 
         boolean fenced;
+        boolean released;
         boolean dead;
         boolean gone;
         boolean acked;
@@ -174,6 +175,7 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
             onViolation.accept("made ready: " + count + " reported for " + job);
         } else if (count == 1) {
             job.deliveries -= job.until > 0 ? 1 : 0;
+            job.released |= job.until > 0;
             job.fenced = true;
             job.until = 0;
             job.notBefore = 0;
@@ -197,7 +199,8 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
             onViolation.accept("order: message " + id + " is first delivered after message " + lastFirstDeliveredId);
         }
         if (job.entry > 0) {
-            redelivered++;
+            redelivered += job.released ? 0 : 1;
+            job.released = false;
             if (!job.fenced) {
                 expiry.onDelivered(job, job.entry);
             }
@@ -261,6 +264,7 @@ final class CommittedDeliveries implements CommittedHistory.ApplyListener {
             deadLetter(job);
         } else if (nack.nackType() == NackType.RELEASE) {
             job.deliveries--;
+            job.released = true;
         } else if (job.deliveries >= maxDeliveries) {
             deadLetter(job);
         } else {

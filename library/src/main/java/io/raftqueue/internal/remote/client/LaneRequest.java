@@ -2,6 +2,7 @@ package io.raftqueue.internal.remote.client;
 
 import io.raftqueue.NoLeaderException;
 import io.raftqueue.OutcomeUnknownException;
+import io.raftqueue.internal.access.ClientRole;
 import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
@@ -9,10 +10,10 @@ import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
+import io.raftqueue.internal.remote.ProtocolResponse;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -134,16 +135,59 @@ final class LaneRequest {
         return result instanceof Result.Refused refused && refused.reason() == reason;
     }
 
-    void complete(ServerReply reply) {
+    /**
+     * Returns the request that finds out whether sends which this node rejected for lack of space were applied through another,
+     * or null if there are none.
+     */
+    ClientRequest.@Nullable Resolve toResolveRequest(ServerReply reply) {
+        if (reply.response().failures().isEmpty() || reply.response().level() < CommandCodec.LEVEL_8) {
+            return null;
+        }
+        List<ClientRequest.Resolve.Position> positions = new ArrayList<>();
+        for (int i = 0; i < calls.size(); i++) {
+            if (isRejectedByThisNode(reply.response(), i)) {
+                positions.add(new ClientRequest.Resolve.Position(
+                        firstPosition + i, calls.get(i).command.queue()));
+            }
+        }
+        return positions.isEmpty() ? null : new ClientRequest.Resolve(session, request, positions);
+    }
+
+    private boolean isRejectedByThisNode(ProtocolResponse response, int call) {
+        ClientFailure rejection = rejection(response, call);
+        return rejection != null
+                && (rejection.kind() == ClientFailure.Kind.STORAGE_FULL
+                        || rejection.kind() == ClientFailure.Kind.OVERLOADED)
+                && CommandChecks.role(calls.get(call).command) == ClientRole.SEND
+                && calls.get(call).command.bodies() > 0;
+    }
+
+    private static @Nullable ClientFailure rejection(ProtocolResponse response, int call) {
+        return response.failures().isEmpty()
+                ? null
+                : response.failures().get(response.results().isEmpty() ? 0 : call);
+    }
+
+    /**
+     * @param resolved the results of {@link #toResolveRequest}, which are missing if it failed; null if it was not needed
+     */
+    void complete(ServerReply reply, @Nullable List<@Nullable Result> resolved) {
         List<@Nullable Result> results = reply.response().results();
-        Map<Integer, ClientFailure> failures = reply.response().failures();
-        boolean retried = exchange.maybeApplied;
+        int nextResolved = 0;
         for (int i = 0; i < calls.size(); i++) {
             CommandCall call = calls.get(i);
-            ClientFailure rejection = failures.isEmpty() ? null : failures.get(results.isEmpty() ? 0 : i);
+            ClientFailure rejection = rejection(reply.response(), i);
             Result result = i < results.size() ? results.get(i) : null;
+            boolean inDoubt = exchange.maybeApplied;
+            if (resolved != null && isRejectedByThisNode(reply.response(), i)) {
+                result = nextResolved < resolved.size() ? resolved.get(nextResolved++) : null;
+                inDoubt = result == null;
+                boolean neverApplied = result instanceof Result.Done
+                        || (result != null && isRefusal(result, Result.Refusal.PASSED_OVER));
+                rejection = inDoubt || neverApplied ? rejection : null;
+            }
             if (rejection != null) {
-                call.failFinally(retried ? Server.rejectedOnRetry(rejection.text()) : rejection.exception());
+                call.failFinally(inDoubt ? Server.rejectedOnRetry(rejection.text()) : rejection.exception());
             } else if (result == null) {
                 call.fail(new IllegalStateException("a server omitted a result"));
             } else if (isRefusal(result, Result.Refusal.NO_SUCH_SESSION)

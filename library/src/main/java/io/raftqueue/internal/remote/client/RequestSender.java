@@ -9,7 +9,9 @@ import io.raftqueue.OverloadedException;
 import io.raftqueue.internal.lifecycle.Lifecycle;
 import io.raftqueue.internal.lifecycle.Supervisor;
 import io.raftqueue.internal.queue.Command;
+import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.remote.ClientFailure;
+import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -398,6 +400,7 @@ final class RequestSender {
     private void finish(Lane lane, LaneRequest request, Outcome outcome) {
         long tookNanos = clock.nanoTime() - request.exchange.startedAt;
         ServerReply reply = outcome.reply;
+        List<@Nullable Result> resolved = reply == null ? null : resolveRejections(request, reply);
         int queued;
         lock.lock();
         try {
@@ -412,7 +415,7 @@ final class RequestSender {
         try {
             if (reply != null) {
                 publish(reply);
-                request.complete(reply);
+                request.complete(reply, resolved);
             } else if (outcome.failure != null) {
                 request.fail(outcome.failure);
             } else {
@@ -426,6 +429,22 @@ final class RequestSender {
             }
         } finally {
             end(lane, request, queued, tookNanos);
+        }
+    }
+
+    /** A proxy may have sent the request to another node first, which had the space. See {@link LaneRequest#complete}. */
+    private @Nullable List<@Nullable Result> resolveRejections(LaneRequest request, ServerReply reply) {
+        ClientRequest.Resolve resolve = request.toResolveRequest(reply);
+        if (resolve == null || !servers.isProxied()) {
+            return null;
+        }
+        try {
+            return servers.attempt(new Exchange(request.exchange.epoch, clock), resolve)
+                    .response()
+                    .results();
+        } catch (AttemptFailure | RuntimeException e) {
+            LOG.debug("the outcome of rejected sends remains unknown", e);
+            return List.of();
         }
     }
 

@@ -128,9 +128,11 @@ final class Servers implements AutoCloseable {
      * cluster is back, so later calls are certainly not applied.
      */
     private boolean mayHaveBeenRepeated(ClientRequest request, AttemptFailure failure) {
-        return failure.kind == AttemptFailure.Kind.REJECTED
-                && request instanceof ClientRequest.Apply
-                && servers.stream().anyMatch(server -> server.proxied);
+        return failure.kind == AttemptFailure.Kind.REJECTED && request instanceof ClientRequest.Apply && isProxied();
+    }
+
+    boolean isProxied() {
+        return servers.stream().anyMatch(server -> server.proxied);
     }
 
     private ServerReply attempt(int index, Exchange exchange, ClientRequest request) throws AttemptFailure {

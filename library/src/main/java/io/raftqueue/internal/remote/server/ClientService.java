@@ -138,6 +138,8 @@ public final class ClientService {
             return longPolls.await(await, permissions, endWait);
         } else if (request instanceof ClientRequest.Fence fence) {
             return writes.fence(fence, permissions);
+        } else if (request instanceof ClientRequest.Resolve resolve) {
+            return writes.resolve(resolve, permissions);
         } else if (request instanceof ClientRequest.GetStats statsRequest) {
             return getStats(statsRequest.queues(), permissions);
         } else if (request instanceof ClientRequest.Browse browse) {

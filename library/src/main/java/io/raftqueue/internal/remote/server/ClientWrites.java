@@ -171,6 +171,32 @@ final class ClientWrites {
         return responses.applied(List.of(request.queue()), List.of(results.get(results.size() - 1)), 0);
     }
 
+    CompletableFuture<ProtocolResponse> resolve(ClientRequest.Resolve request, ClientPermissions permissions) {
+        List<String> queues = new ArrayList<>();
+        List<Command> noOps = new ArrayList<>();
+        for (ClientRequest.Resolve.Position position : request.positions()) {
+            CommandChecks.check(permissions, ClientRole.SEND, position.queue());
+            queues.add(position.queue());
+            noOps.add(new ClientCommand(
+                    request.session(),
+                    request.request(),
+                    position.index(),
+                    new DeliveryCommand.PassTime(position.queue())));
+        }
+        // A position may have held a fetch, whose messages this role must not read.
+        List<CompletableFuture<Result>> results = submit(noOps).stream()
+                .map(result -> result.thenApply(ClientWrites::unlessFetch))
+                .toList();
+        return responses.applied(queues, results, 0);
+    }
+
+    private static Result unlessFetch(Result result) {
+        Result first = result.parts().get(0);
+        return first instanceof Result.Taken || first instanceof Result.Leased
+                ? new Result.Refused(Result.Refusal.REQUEST_OVER)
+                : result;
+    }
+
     private static Command noOp(long session, long request, String queue) {
         return new ClientCommand(session, request, 0, new DeliveryCommand.PassTime(queue));
     }
