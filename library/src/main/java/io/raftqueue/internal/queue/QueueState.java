@@ -233,7 +233,7 @@ public final class QueueState {
     /**
      * Returns the part of a cached result that is still valid. For a lease, that is the first run of messages whose
      * deliveries can still be settled: others may have been redelivered and acknowledged, and the log may have moved
-     * their bodies.
+     * their bodies. A pipelined consumer gets no message of a run without those before it.
      */
     public Result revalidate(Result cached) {
         return queues.revalidate(cached);

@@ -231,21 +231,34 @@ final class Queues {
 
     /** See {@link QueueState#revalidate}. */
     Result revalidate(Result cached) {
-        if (cached instanceof Result.Runs runs) {
-            List<Result> open = runs.parts().stream()
-                    .map(this::revalidate)
-                    .filter(part -> !(part instanceof Result.Leased leased && leased.count() == 0))
-                    .toList();
-            return open.isEmpty() ? revalidate(runs.parts().get(0)) : Result.Runs.of(open);
-        }
-        if (!(cached instanceof Result.Leased leased) || leased.count() == 0) {
+        if (!(cached.parts().get(0) instanceof Result.Leased first) || first.count() == 0) {
             return cached;
         }
-        return byName.values().stream()
-                .filter(queue -> queue.uid() == leased.queueUid())
+        List<Result> open = byName.values().stream()
+                .filter(queue -> queue.uid() == first.queueUid())
                 .findFirst()
-                .map(queue -> DeliveryRules.stillOpen(queue, leased))
-                .orElseGet(() -> DeliveryRules.emptyLease(leased.queueUid()));
+                .map(queue -> openParts(queue, cached.parts()))
+                .orElse(List.of());
+        return open.isEmpty() ? DeliveryRules.emptyLease(first.queueUid()) : Result.Runs.of(open);
+    }
+
+    /** A {@linkplain LeasedRuns run} ends at its first gap, because another consumer may hold the missing message. */
+    private static List<Result> openParts(QueueData queue, List<Result> parts) {
+        List<Result> open = new ArrayList<>();
+        Set<Long> brokenRuns = new TreeSet<>();
+        for (Result part : parts) {
+            if (part instanceof Result.Leased leased) {
+                Result.Leased valid = DeliveryRules.stillOpen(queue, leased);
+                boolean followsGap = valid.firstId() != leased.firstId() || brokenRuns.contains(leased.runEnd());
+                if (valid.count() > 0 && !(followsGap && leased.runEnd() != 0)) {
+                    open.add(valid);
+                }
+                if (valid.count() < leased.count()) {
+                    brokenRuns.add(leased.runEnd());
+                }
+            }
+        }
+        return open;
     }
 
     private static Result resultForMissingQueue(Command command, BatchContext context) {

@@ -400,10 +400,20 @@ final class ReferenceModel {
         }
         List<Result> open = first.parts().stream()
                 .map(part -> stillLeased((Result.Leased) part))
-                .filter(part -> part.count() > 0)
+                .filter(part -> part.count() > 0 && !followsGapInRun(part, first))
                 .<Result>map(part -> part)
                 .toList();
-        return open.isEmpty() ? stillLeased(leased) : Result.Runs.of(open);
+        return open.isEmpty() ? new Result.Leased(leased.queueUid(), 0, 0, 0, 0, 0, 0, 0) : Result.Runs.of(open);
+    }
+
+    /** Whether a retry of the lease would lack an earlier message of this part's run. */
+    private boolean followsGapInRun(Result.Leased open, Result lease) {
+        return open.runEnd() != 0
+                && lease.parts().stream()
+                        .map(Result.Leased.class::cast)
+                        .anyMatch(part -> part.runEnd() == open.runEnd()
+                                && part.firstId() < open.firstId()
+                                && stillLeased(part).count() < part.count());
     }
 
     private Result.Leased stillLeased(Result.Leased leased) {
