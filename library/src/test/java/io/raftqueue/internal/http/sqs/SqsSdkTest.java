@@ -370,13 +370,16 @@ class SqsSdkTest {
         assertFails("MissingParameter", () -> send(url, "m", null, "3"));
         assertFails(INVALID, () -> send(url, "m", "a", null));
 
-        Message message = one(url);
-        assertThat(message.attributesAsStrings())
+        List<Message> run = receive(url, 20);
+        assertThat(run).map(Message::body).containsExactly("a1", "a2");
+        assertThat(run.get(0).attributesAsStrings())
                 .containsEntry("SequenceNumber", first.sequenceNumber())
                 .containsEntry("MessageDeduplicationId", "1");
+        send(url, "a3", "a", "4");
+        delete(url, run.get(0));
         assertThat(receive(url, 0)).isEmpty();
-        delete(url, message);
-        assertThat(one(url).body()).isEqualTo("a2");
+        delete(url, run.get(1));
+        assertThat(one(url).body()).isEqualTo("a3");
     }
 
     @Test
