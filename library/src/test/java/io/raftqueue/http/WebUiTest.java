@@ -233,10 +233,10 @@ class WebUiTest {
     @Test
     void saveGivesTheStoredBytes() throws IOException {
         byte[] stored = "{ \"a\" : 1 }\n".getBytes(StandardCharsets.UTF_8);
-        NODES.get(0)
+        long id = NODES.get(0)
                 .queue("saved", PayloadCodec.raw())
                 .send(new EncodedMessage(0, stored, "application/json", Map.of(), Instant.EPOCH, null));
-        Page page = open("#/queues/saved/search?id=1");
+        Page page = open("#/queues/saved/search?id=" + id);
 
         Path file = page.waitForDownload(() -> button(page, "Save").click()).path();
 
