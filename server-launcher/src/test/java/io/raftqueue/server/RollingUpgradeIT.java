@@ -1,9 +1,24 @@
 package io.raftqueue.server;
 
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.raftqueue.Delivery;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,6 +59,107 @@ class RollingUpgradeIT {
         assertThat(clients.drainAndCheck(0)).isEmpty();
         for (int node = 0; node < 3; node++) {
             assertThat(cluster.node(node).warnings()).isEmpty();
+        }
+    }
+
+    @Test
+    void workersKeepTheOrderAndLeaseRunsOnlyAfterTheUpgrade() throws Exception {
+        var cluster = new ThreeNodeCluster(processes);
+        for (int node = 0; node < 3; node++) {
+            cluster.start(node, ReleasedJars.of("740f17c7"));
+        }
+        cluster.awaitFormed();
+        try (RaftQueueClient client = RaftQueueClient.builder()
+                .to(cluster.httpAddress(0), cluster.httpAddress(1), cluster.httpAddress(2))
+                .timeout(NodeProcess.TIMEOUT)
+                .open()) {
+            var single = new OrderedWorker(client.queue("single", Integer.class).pipelined(), 0);
+            var grouped =
+                    new OrderedWorker(client.queue("grouped", Integer.class).pipelined(), 2);
+            var plain = new OrderedWorker(client.queue("plain", Integer.class), 2);
+            List<OrderedWorker> workers = List.of(single, grouped, plain);
+
+            for (int node = 0; node < 3; node++) {
+                for (OrderedWorker worker : workers) {
+                    assertThat(worker.leasesAhead(cluster.node(node))).isFalse();
+                }
+                workers.forEach(OrderedWorker::send);
+                assertThat(cluster.node(node).terminate()).isZero();
+                cluster.start(node);
+                cluster.awaitFormed();
+            }
+
+            for (OrderedWorker worker : List.of(single, grouped)) {
+                await().pollInSameThread().atMost(NodeProcess.TIMEOUT).until(() -> worker.leasesAhead(cluster.node(0)));
+            }
+            assertThat(plain.leasesAhead(cluster.node(0))).isFalse();
+        }
+    }
+
+    /** A worker for numbered messages, some of which fail once. It has one handler if they have no groups. */
+    private static final class OrderedWorker {
+        private static final int MESSAGES_PER_SEND = 100;
+
+        private final RaftQueue<Integer> queue;
+        private final int groups;
+        private final int sequences;
+
+        /** By group, in the order in which they succeeded. */
+        private final Map<Integer, List<Integer>> succeeded = new HashMap<>();
+
+        private int sent;
+
+        OrderedWorker(RaftQueue<Integer> queue, int groups) {
+            this.queue = queue;
+            this.groups = groups;
+            this.sequences = Math.max(1, groups);
+            queue.configure(settings -> settings.lease(Duration.ofHours(1)).retryDelay(Duration.ZERO));
+            queue.subscribe(groups == 0 ? 1 : 2 * groups, this::handle);
+        }
+
+        private void handle(Delivery<Integer> delivery) {
+            int number = delivery.payload();
+            if (number % 47 == 20 && delivery.deliveryCount() == 1) {
+                delivery.nack();
+            } else {
+                record(number);
+            }
+        }
+
+        private synchronized void record(int number) {
+            succeeded
+                    .computeIfAbsent(number % sequences, group -> new ArrayList<>())
+                    .add(number);
+        }
+
+        void send() {
+            queue.sendAll(
+                    IntStream.range(sent, sent + MESSAGES_PER_SEND).boxed().toList(),
+                    number -> groups == 0
+                            ? SendOptions.none()
+                            : SendOptions.none().group("g" + number % groups));
+            sent += MESSAGES_PER_SEND;
+        }
+
+        /** Sends more messages, checks that all succeed once and in order, and returns whether it saw a run leased. */
+        boolean leasesAhead(NodeProcess node) {
+            send();
+            var mostLeased = new AtomicLong();
+            await().pollInterval(Duration.ofMillis(2))
+                    .atMost(NodeProcess.TIMEOUT)
+                    .until(() -> {
+                        JsonNode stats = node.get("/queues/" + queue.name()).json();
+                        mostLeased.accumulateAndGet(stats.path("leased").asLong(), Math::max);
+                        return stats.path("acked").asLong() == sent;
+                    });
+            checkOrder();
+            return mostLeased.get() > sequences;
+        }
+
+        private synchronized void checkOrder() {
+            assertThat(succeeded)
+                    .as(queue.name())
+                    .isEqualTo(IntStream.range(0, sent).boxed().collect(groupingBy(number -> number % sequences)));
         }
     }
 }
