@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs boto3 and the AWS SDK for JavaScript with sqs-consumer, all with their default retries, against three nodes with
- * an access file behind the shipped HAProxy configuration. {@code .ci/run} installs them.
+ * Runs boto3, Celery and the AWS SDK for JavaScript with sqs-consumer, all with their default retries, against three nodes
+ * with an access file behind the shipped HAProxy configuration. {@code .ci/run} installs them.
  */
 @Tag("campaign")
 class SqsClientsIT {
@@ -126,6 +126,40 @@ class SqsClientsIT {
             sent.addAll(client.messages("sent"));
         }
         verify(Set.copyOf(sent), worker.messages("received"));
+    }
+
+    @Test
+    void celeryKeepsTheOrderOfAGroupThroughFailover() throws Exception {
+        String python = Prerequisites.executable("python3");
+        Prerequisites.require(
+                start(python, "-c", "import boto3, celery, pycurl").succeeds(), "Celery for " + python);
+        String program = PROGRAMS.resolve("celery_tasks.py").toAbsolutePath().toString();
+        startCluster();
+        startProxy();
+        // A backlog, so that the worker receives several messages at once.
+        Program producer = start(python, program, endpoint, "jobs.fifo", "send");
+        awaitMore(producer, "sent");
+        Program worker = start(python, program, endpoint, "jobs.fifo", "work");
+        awaitMore(worker, "received");
+
+        cluster.node(leader()).kill();
+
+        awaitMore(producer, "sent");
+        producer.finish();
+        List<Message> sent = producer.messages("sent");
+        await().atMost(NodeProcess.TIMEOUT)
+                .untilAsserted(() -> assertThat(worker.messages("received"))
+                        .as("%s", worker.diagnostics())
+                        .contains(sent.get(sent.size() - 1)));
+        assertThat(worker.messages("received").stream().distinct()).containsExactlyElementsOf(sent);
+    }
+
+    private static void awaitMore(Program program, String verb) throws IOException {
+        int target = program.messages(verb).size() + SENDS_PER_PHASE;
+        await().atMost(NodeProcess.TIMEOUT)
+                .untilAsserted(() -> assertThat(program.messages(verb))
+                        .as("%s", program.diagnostics())
+                        .hasSizeGreaterThan(target));
     }
 
     private static void verify(Set<Message> sent, List<Message> received) {
@@ -267,6 +301,9 @@ class SqsClientsIT {
         Map<String, String> environment = builder.environment();
         environment.keySet().removeIf(name -> name.startsWith("AWS_"));
         environment.putAll(credentials);
+        if (endpoint != null) {
+            environment.put("AWS_ENDPOINT_URL", endpoint);
+        }
         environment.putAll(Map.of(
                 "AWS_CONFIG_FILE", "/dev/null",
                 "AWS_SHARED_CREDENTIALS_FILE", "/dev/null",
