@@ -91,6 +91,11 @@ groups:
         expr: max by (job, queue) (raftqueue_queue_dead) > 0
         annotations: { summary: "{{ $labels.queue }} has dead letters. GET /queues/{{ $labels.queue }}/messages?state=dead shows the reasons." }
 
+      - alert: QueueDeadMessagesMoved
+        expr: max by (job, queue) (raftqueue_queue_dead_moved) > 0
+        for: 1m
+        annotations: { summary: "Dead letters of {{ $labels.queue }} wait in its dead-letter queue. The command queue errors {{ $labels.queue }} shows the reasons." }
+
       - alert: QueueElectionsAgainAndAgain
         expr: max by (job) (increase(raftqueue_leader_changes[10m])) > 5
         annotations: { summary: "The leader changes frequently. Check the network and the disks." }

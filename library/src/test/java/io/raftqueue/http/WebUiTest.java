@@ -10,6 +10,7 @@ import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import io.raftqueue.Message;
 import io.raftqueue.OverloadedException;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
@@ -390,6 +391,45 @@ class WebUiTest {
                 .extracting(dead -> dead.message().id())
                 .containsExactly(ids.get(3));
         NODES.get(0).deleteQueue("parcels").join();
+    }
+
+    @Test
+    void movedDeadLettersAreHandledOnThePageOfTheirQueue() {
+        RaftQueue<String> bills = queue("bills");
+        RaftQueue<String> parked = queue("bills-parked");
+        parked.configure(settings -> settings);
+        bills.configure(settings -> settings.deadLetterQueue(parked.name()));
+        for (String payload : List.of("a1", "typo", "a2", "last")) {
+            bills.send(payload);
+            deadLetter(bills, payload.startsWith("a") ? "cannot ship\nCaused by: refused" : "malformed");
+        }
+        Page page = open("#/queues/bills");
+        assertThat(page.locator(".tabs")).containsText("Dead 4");
+        parked.send("foreign");
+
+        page.navigate(url + "#/queues/bills/search?text=typo");
+        assertThat(page.locator("summary .tag")).hasText("dead, in bills-parked");
+        page.locator("summary").click();
+        button(page, "Edit and requeue…").click();
+        page.locator("dialog textarea").fill("fixed");
+        button(page, "Save and requeue").click();
+        assertThat(page.locator("#toast")).containsText("was changed");
+
+        page.navigate(url + "#/queues/bills/dead");
+        assertThat(page.locator("table.errors tbody th"))
+                .hasText(new String[] {"cannot ship … Caused by: refused", "malformed"});
+        assertThat(page.locator("summary .line")).hasText(new String[] {"a1", "a2", "last"});
+        button(page, "Requeue these…").first().click();
+        button(page, "Requeue 2 dead letters").click();
+        assertThat(page.locator("summary .line")).hasText(new String[] {"last"});
+        button(page, "Purge…").click();
+        page.locator("dialog button.danger").click();
+        assertThat(page.locator("#toast")).containsText("Deleted 1 dead letter.");
+
+        assertThat(bills.browse(9)).extracting(Message::payload).containsExactly("fixed", "a1", "a2");
+        assertThat(parked.browse(9)).extracting(Message::payload).containsExactly("foreign");
+        List.of(bills, parked)
+                .forEach(each -> NODES.get(0).deleteQueue(each.name()).join());
     }
 
     @Test

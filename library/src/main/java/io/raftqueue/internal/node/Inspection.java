@@ -6,6 +6,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.node.async.Calls;
 import io.raftqueue.internal.node.fetch.FetchedMessage;
 import io.raftqueue.internal.queue.MessageBody;
+import io.raftqueue.internal.queue.Origin;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Selection;
 import io.raftqueue.internal.queue.StoredMessage;
@@ -178,7 +179,7 @@ final class Inspection<T> {
     /** Returns the error text for a dead letter whose consumer gave none. */
     static @Nullable String defaultError(StoredState state) {
         return switch (state) {
-            case FAILED -> "its worker gave no reason, or its last lease expired before it was settled";
+            case FAILED -> Origin.NO_ERROR;
             case EXPIRED -> "its time to live expired";
             case REJECTED -> "a worker rejected it without a reason";
             case READY, LEASED, DELAYED -> null;

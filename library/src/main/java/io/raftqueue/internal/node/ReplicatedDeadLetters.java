@@ -109,6 +109,10 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
      * @param before the number of messages that this call has already processed
      */
     private <N extends Number> N nextBatch(long before, String verb, Supplier<N> command) {
+        return nextBatch(queue.name(), before, verb, command);
+    }
+
+    static <N extends Number> N nextBatch(String queue, long before, String verb, Supplier<N> command) {
         try {
             return command.get();
         } catch (RaftQueueException e) {
@@ -116,7 +120,7 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
                 throw e;
             }
             throw new OutcomeUnknownException(
-                    before + " dead letters of queue " + queue.name() + " were " + verb
+                    before + " dead letters of queue " + queue + " were " + verb
                             + ", and there may be more: call again for the rest; the cause: "
                             + e.getMessage(),
                     e);
@@ -131,6 +135,11 @@ final class ReplicatedDeadLetters<T> implements DeadLetters<T> {
         return node.stateMachineValidates()
                 ? submitAll(ids, "deleted", id -> new DeliveryCommand.Delete(queue.name(), id, true))
                 : ids.stream().filter(this::delete).count();
+    }
+
+    /** Deletes messages in any state but leased. */
+    long deleteMessages(List<Long> ids) {
+        return submitAll(ids, "deleted", id -> new DeliveryCommand.Delete(queue.name(), id));
     }
 
     /** Submits a batch of commands before it waits for any, so that they share log entries and fsyncs. */

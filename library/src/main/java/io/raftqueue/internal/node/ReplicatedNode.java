@@ -255,6 +255,22 @@ public final class ReplicatedNode
     }
 
     @Override
+    public <T> long redrive(RaftQueue<?> holder, List<Long> ids, RaftQueue<T> target, @Nullable T payload) {
+        var edits = new ReplicatedDeadLetters<>((ReplicatedQueue<T>) target, this);
+        return new Redriver(
+                        this,
+                        (ReplicatedQueue<?>) holder,
+                        target.name(),
+                        body -> payload == null ? body : edits.edited(body, payload))
+                .run(ids);
+    }
+
+    @Override
+    public long deleteMessages(RaftQueue<?> queue, List<Long> ids) {
+        return new ReplicatedDeadLetters<>((ReplicatedQueue<?>) queue, this).deleteMessages(ids);
+    }
+
+    @Override
     public long deleteDeadLetters(RaftQueue<?> queue, List<Long> ids) {
         return new ReplicatedDeadLetters<>((ReplicatedQueue<?>) queue, this).deleteAll(ids);
     }

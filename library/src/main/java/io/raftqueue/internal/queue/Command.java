@@ -29,6 +29,7 @@ public sealed interface Command
                 ClientCommand,
                 DeliveryCommand,
                 MoveDeadLetters,
+                Redrive,
                 ShortenDelays,
                 ExtendExpiry,
                 SendingCommand {

@@ -53,7 +53,8 @@ enum CommandTag {
     SHORTEN_DELAYS(36, 8, ShortenDelays::read),
     SETTLE_ANY_DELIVERY(37, 8, DeliveryCommand.SettleAnyDelivery::read),
     EXTEND_EXPIRY(38, 8, ExtendExpiry::read),
-    LEASE_WITH_ORDER(39, 8, DeliveryCommand.Lease::readWithOrder);
+    LEASE_WITH_ORDER(39, 8, DeliveryCommand.Lease::readWithOrder),
+    REDRIVE(40, 8, Redrive::read);
 
     /**
      * Decodes what {@link Command#writeNumbers} and {@link Command#forEachOtherQueue} emitted. It need not repeat the

@@ -2,7 +2,6 @@ package io.raftqueue.internal.queue;
 
 import io.raftqueue.internal.queue.CommandCodec.Bodies;
 import io.raftqueue.internal.queue.DeliveryCommand.Rewritten;
-import io.raftqueue.internal.queue.SendingCommand.OutgoingMessage;
 import io.raftqueue.internal.text.Name;
 import io.raftqueue.internal.text.ReservedHeaders;
 import io.raftqueue.internal.wire.WireReader;
@@ -23,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record MoveDeadLetters(String queue, long queueUid, String target, long readAtIndex, List<Rewritten> moved)
         implements Command {
+    /** How many dead letters that are too large for the target a search passes. It runs on the Raft thread. */
+    private static final int MAX_SKIPPED = 10_000;
+
     public MoveDeadLetters {
         moved = List.copyOf(moved);
         if (moved.isEmpty()) {
@@ -84,7 +86,12 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
         List<StoredMessage> messages = new ArrayList<>();
         long bytes = 0;
         long tags = MessageTable.tag(StoredState.FAILED) | MessageTable.tag(StoredState.REJECTED);
+        long maxBytes = target.setting(Setting.MAX_BYTES);
+        int skipped = 0;
         for (TrackedMessage message : source.tracked.from(tags, 0)) {
+            if (maxBytes > 0 && message.bytes > maxBytes && skipped++ < MAX_SKIPPED) {
+                continue; // it would not even fit into the empty target, so the others must not wait for it
+            }
             bytes += message.bytes;
             if (!target.hasCapacityFor(messages.size() + 1, bytes)) {
                 break;
@@ -185,13 +192,7 @@ public record MoveDeadLetters(String queue, long queueUid, String target, long r
             if (!to.hasCapacityFor(1, message.bytes)) {
                 break;
             }
-            int priority = item.content().group() == null ? message.priority : 0;
-            batch.runs.stored(to.uid(), to.nextBody(), 1, batch.slot + i);
-            to.add(
-                    new OutgoingMessage(
-                            item.content(), 0, -1, new Scheduling(priority, Scheduling.OnName.UNNAMED, false)),
-                    batch.time,
-                    batch.queues.rules());
+            to.addMoved(item.content(), message.priority, batch.slot + i, batch);
             queue.purge(message, batch.runs);
         }
         return new Result.Done();

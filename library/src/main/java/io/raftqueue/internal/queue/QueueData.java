@@ -196,6 +196,13 @@ final class QueueData {
         tracked.add(trackedMessage);
     }
 
+    /** Adds a message that leaves another queue. It is ready, has no name, and has a priority only outside a group. */
+    void addMoved(MessageBody message, int priority, int slot, BatchContext batch) {
+        var scheduling = new Scheduling(message.group() == null ? priority : 0, Scheduling.OnName.UNNAMED, false);
+        batch.runs.stored(uid, nextBody(), 1, slot);
+        add(new SendingCommand.OutgoingMessage(message, 0, -1, scheduling), batch.time, batch.queues.rules());
+    }
+
     void countRefused(long messages) {
         counters.refused += messages;
     }
@@ -386,6 +393,16 @@ final class QueueData {
         return range.hasPassed(id, rules.hasPrioritiesAndNames())
                 && purges.stream().noneMatch(purge -> purge.holdsDeliveryOf(id))
                 && settled.wasAckedBy(uid, id, entry);
+    }
+
+    /** Returns the message with this id, in any state, or null. */
+    @Nullable
+    StoredMessage find(long id) {
+        TrackedMessage message = tracked.find(id);
+        if (message != null) {
+            return describe(message);
+        }
+        return range.has(id) ? bodies.locate(id) : null;
     }
 
     /** Deletes a message from the range. Returns false if the range does not contain it. */

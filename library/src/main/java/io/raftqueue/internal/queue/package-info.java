@@ -17,7 +17,7 @@
  *     messages of a group one at a time.
  * <li>{@code NameIndex}: the messages with a name; {@code PurgedMessages}: finishes a large purge;
  *     {@code TokenBucket}: the rate
- *     limit; {@code MoveDeadLetters}: dead-letter queues; {@code ConfigureRules}: settings and labels.
+ *     limit; {@code MoveDeadLetters}, {@code Redrive}: dead-letter queues; {@code ConfigureRules}: settings and labels.
  * <li>{@code SendRules}: sends, including idempotent ones (with a key in {@code IdempotencyKeys}, a retry id in
  *     {@code RecentSends}, or an ack); {@code AtomicSend}: checks and stores the messages of one command.
  * <li>{@code SettledDeliveries}: which acks may be retried after a lost response. {@code InterimLevels} reads its older

@@ -7,6 +7,7 @@ import io.raftqueue.RaftQueue;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes many messages of a queue, for searches and bulk actions. The defaults do it one message at a time
@@ -46,5 +47,20 @@ public interface BulkOperations {
     /** Deletes those of the messages that are dead letters, and returns their number. Not atomic. */
     default long deleteDeadLetters(RaftQueue<?> queue, List<Long> ids) {
         return ids.stream().filter(queue.deadLetters()::delete).count();
+    }
+
+    /** Deletes those of the messages that are not leased, and returns their number. Not atomic. */
+    default long deleteMessages(RaftQueue<?> queue, List<Long> ids) {
+        return ids.stream().filter(queue::delete).count();
+    }
+
+    /**
+     * Moves those of the messages that are ready or delayed to the target, in id order, and returns their number. Each
+     * moves in one step, which the public API cannot do.
+     *
+     * @param payload replaces their payloads, unless it is null
+     */
+    default <T> long redrive(RaftQueue<?> holder, List<Long> ids, RaftQueue<T> target, @Nullable T payload) {
+        throw new IllegalArgumentException("this node cannot move messages out of a dead-letter queue");
     }
 }

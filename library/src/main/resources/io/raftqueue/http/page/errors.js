@@ -1,9 +1,9 @@
 // The messages of a queue, grouped by error.
 
-import {dialog, toast} from './dialogs.js';
+import {dialog} from './dialogs.js';
 import {h, reconcile, setText} from './dom.js';
 import {count, duration, pluralize} from './format.js';
-import {scan} from './scan.js';
+import {changeDeadLetters, scan, withMoved} from './scan.js';
 import {searchUrl} from './search.js';
 import {queuePath} from './server.js';
 
@@ -12,8 +12,8 @@ const MAX_ROWS = 20;
 
 const ago = time => Number.isFinite(time) ? `${duration(Math.max(0, Date.now() - time))} ago` : '–';
 
-/** Counts the dead letters, or the messages that await a retry, by error. */
-export function errorTable(queue, state, roles, onChange) {
+/** Counts the dead letters, or the messages that await a retry, by error. `holder` is the dead-letter queue, or null. */
+export function errorTable(queue, state, roles, holder, onChange) {
   const dead = state === 'dead';
   const groups = new Map();
   let withError = 0;
@@ -28,7 +28,7 @@ export function errorTable(queue, state, roles, onChange) {
     maxRows = MAX_GROUPS;
     draw();
   }});
-  const progress = scan('GET', `${queuePath(queue)}/errors?state=${state}&timeout=4s`, page => {
+  const progress = scan('GET', withMoved(`${queuePath(queue)}/errors?state=${state}&timeout=4s`, holder), page => {
     page.errors.forEach(add);
     draw();
   }, complete => {
@@ -68,7 +68,7 @@ export function errorTable(queue, state, roles, onChange) {
     const link = dead ? searchUrl(queue, 'error', group.id) : searchUrl(queue, 'id', group.exampleId);
     return h('tr', {}, h('th', {scope: 'row'}, h('a', {href: link, title: group.example}, group.pattern || '(blank)')),
       h('td', {class: 'number'}),
-      dead && [h('td', {class: 'number wide'}), h('td', {class: 'number wide'}), h('td', {class: 'end'}, roles.includes('admin') && [
+      dead && [h('td', {class: 'number wide'}), h('td', {class: 'number wide'}), h('td', {class: 'end'}, roles.includes('admin') && (!holder || holder.admin) && [
         h('button', {type: 'button', onclick: () => confirm(group, 'requeue')}, 'Requeue these…'), ' ',
         h('button', {type: 'button', onclick: () => confirm(group, 'delete')}, 'Delete these…')])]);
   }
@@ -80,22 +80,11 @@ export function errorTable(queue, state, roles, onChange) {
     dialog({
       title: `${verb} ${number} with this error?`,
       content: [h('pre', {class: 'error-text'}, group.pattern),
-        h('p', {}, action === 'delete' ? 'This cannot be undone.' : 'They return to their original positions, and are delivered again.',
+        h('p', {}, action === 'delete' ? 'This cannot be undone.' : holder ? 'They are delivered again.' : 'They return to their original positions, and are delivered again.',
           ' It includes those that have died of this error since they were counted.'), status],
       action: `${verb} ${number}`,
       danger: action === 'delete',
-      onSubmit: () => new Promise(resolve => {
-        let changed = 0;
-        status.replaceChildren(scan('POST', `${queuePath(queue)}/dead-letters:${action}?error=${group.id}`, page => {
-          changed += page.requeued ?? page.deleted;
-        }, complete => {
-          toast(`${action === 'delete' ? 'Deleted' : 'Requeued'} ${pluralize(changed, 'dead letter')}${complete ? '' : ' so far'}.`);
-          onChange();
-          if (complete) { // otherwise the dialog stays open, with the reason and a button to continue
-            resolve();
-          }
-        }));
-      }),
+      onSubmit: () => changeDeadLetters(action, withMoved(`${queuePath(queue)}/dead-letters:${action}?error=${group.id}`, holder), status, onChange),
     });
   }
 

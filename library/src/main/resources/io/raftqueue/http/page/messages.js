@@ -70,15 +70,22 @@ function origin(message) {
   return source ? `message ${id} of ${queue}${source === queue ? '' : `, through ${source}`}, after ${deliveries} ${deliveries === '1' ? 'delivery' : 'deliveries'}` : null;
 }
 
+/** Python names its exception last, and other languages first. */
+function headline(error) {
+  const lines = error?.trim().split('\n');
+  return lines?.[0].endsWith('(most recent call last):') ? lines.at(-1) : lines?.[0];
+}
+
 /** Returns the short remark in a message's row, or a falsy value. */
 function remark(message) {
   const holder = message.state === 'leased' && (message.holder ? `held by ${message.holder}` : message.member && `leased via ${message.member}`);
-  return holder || lastError(message)?.trim().split('\n')[0] || (message.blockedBy && `waits for message ${message.blockedBy}`);
+  return holder || headline(lastError(message)) || (message.blockedBy && `waits for message ${message.blockedBy}`);
 }
 
-/** A list of expandable messages. `selectable` is for dead letters. */
-export function messageList(queue, roles, onChange, {selectable = false, showState = false, expanded = false}) {
-  const admin = roles.includes('admin');
+/** A list of expandable messages. `selectable` is for dead letters of one place, and `holder` is the dead-letter queue. */
+export function messageList(queue, roles, onChange, {holder = null, selectable = false, showState = false, expanded = false}) {
+  const mayChange = message => roles.includes('admin') && (!message.movedTo || holder.admin);
+  const movedQuery = message => message.movedTo ? '&moved=true' : '';
   const rows = h('div', {class: 'messages'});
   const selected = new Set();
   const selectedCount = h('span', {});
@@ -96,17 +103,19 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
 
   function checkbox(message) {
     return h('input', {type: 'checkbox', 'aria-label': `Select message ${message.id}`, onchange: event => {
-      selected[event.target.checked ? 'add' : 'delete'](message.id);
+      selected[event.target.checked ? 'add' : 'delete'](message);
       selection.hidden = selected.size === 0;
       setText(selectedCount, `${pluralize(selected.size, 'dead letter')} selected`);
     }});
   }
 
-  async function changeSelected(action) {
-    const ids = [...selected];
+  const changeSelected = action => change(action, [...selected]);
+
+  async function change(action, deadLetters) {
+    const ids = deadLetters.map(message => message.id);
     let changed = 0;
     while (ids.length) {
-      const result = JSON.parse(await request('POST', `${queuePath(queue)}/dead-letters:${action}?ids=${ids.splice(0, IDS_PER_REQUEST)}`));
+      const result = JSON.parse(await request('POST', `${queuePath(queue)}/dead-letters:${action}?ids=${ids.splice(0, IDS_PER_REQUEST)}${movedQuery(deadLetters[0])}`));
       changed += result.requeued ?? result.deleted;
     }
     toast(`${action === 'delete' ? 'Deleted' : 'Requeued'} ${pluralize(changed, 'dead letter')}.`);
@@ -123,18 +132,19 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     }},
     h('summary', {},
       h('span', {class: 'id'}, message.id),
-      showState && h('span', {class: 'tag'}, message.state),
+      showState && h('span', {class: 'tag'}, message.movedTo ? `dead, in ${message.movedTo}` : message.state),
       h('time', {datetime: message.sentAt, title: new Date(message.sentAt).toLocaleString()},
         duration(Math.max(0, Date.now() - Date.parse(message.sentAt)))),
       h('span', {class: 'line'}, body.line.slice(0, PREVIEW_LENGTH)),
       message.priority && h('span', {class: 'tag'}, `priority ${message.priority}`),
       message.name && h('span', {class: 'tag', title: message.name}, message.name.length > NAME_LENGTH ? `${message.name.slice(0, NAME_LENGTH)}…` : message.name),
       note && h('span', {class: lastError(message) && message.state !== 'leased' ? 'error' : 'remark'}, note)));
-    return h('div', {class: 'row'}, selectable && admin && checkbox(message), details);
+    return h('div', {class: 'row'}, selectable && mayChange(message) && checkbox(message), details);
   }
 
   function detailView(message, body) {
     const {state} = message;
+    const admin = mayChange(message);
     const properties = [
       ['Sent', new Date(message.sentAt).toLocaleString()],
       ['Type', message.contentType],
@@ -153,7 +163,7 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
       ['Leased until', message.leasedUntil && formatTime(message.leasedUntil)],
       ['Delayed until', message.delayedUntil && new Date(message.delayedUntil).toLocaleString()],
       ...Object.entries(message.headers ?? {})
-        .filter(([name]) => !(name === ':origin' && origin(message)) && !(name === ':error' && message.error == null))
+        .filter(([name]) => !(name === ':origin' && origin(message)) && !(name === ':error' && (message.error == null || message.movedTo)))
         .map(([name, value]) => [`Header ${name}`, value]),
     ];
     const truncated = body.text.length > MAX_TEXT_LENGTH || (body.kind === 'bytes' && body.sent.length > MAX_HEX_BYTES);
@@ -190,7 +200,7 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
 
   /** The listing shows JSON compacted. */
   async function storedBytes(message) {
-    const {payloadBase64} = JSON.parse(await request('GET', `${queuePath(queue)}/messages/${message.id}?payload=exact`));
+    const {payloadBase64} = JSON.parse(await request('GET', `${queuePath(message.movedTo ?? queue)}/messages/${message.id}?payload=exact`));
     return Uint8Array.from(atob(payloadBase64), c => c.charCodeAt(0));
   }
 
@@ -207,7 +217,7 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     dialog({
       title: `Edit and requeue message ${message.id}`,
       content: [h('label', {class: 'field'}, h('span', {}, 'Message'), text,
-        h('small', {}, 'Replaces the body, in UTF-8. The id, key, group and headers stay.'))],
+        h('small', {}, `Replaces the body, in UTF-8. The ${message.movedTo ? '' : 'id, '}key, group and headers stay.`))],
       action: 'Save and requeue',
       onSubmit: async () => {
         if (/^[^;]*[/+]json\s*(;|$)/i.test(message.contentType)) {
@@ -215,7 +225,7 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
         }
         // A textarea turns CRLF into LF.
         const edited = original.includes('\r\n') ? text.value.replaceAll('\n', '\r\n') : text.value;
-        await request('POST', `${queuePath(queue)}/dead/${message.id}/requeue`,
+        await request('POST', `${queuePath(queue)}/dead/${message.id}/requeue${message.movedTo ? '?moved=true' : ''}`,
           {body: new Blob([edited]), headers: {'Content-Type': message.contentType.replace(CHARSET, 'charset=utf-8')}});
         toast(`Message ${message.id} was changed, and is ready again.`);
         onChange();
@@ -227,13 +237,16 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
     const stored = body.kind === 'JSON' ? await storedBytes(message) : body.sent;
     const link = h('a', {
       href: URL.createObjectURL(new Blob([stored])),
-      download: `${queue}-${message.id}.${{JSON: 'json', text: 'txt', bytes: 'bin'}[body.kind]}`,
+      download: `${message.movedTo ?? queue}-${message.id}.${{JSON: 'json', text: 'txt', bytes: 'bin'}[body.kind]}`,
     });
     link.click();
     URL.revokeObjectURL(link.href);
   }
 
   async function requeue(message) {
+    if (message.movedTo) {
+      return change('requeue', [message]).catch(error => toast(error.message, true));
+    }
     try {
       const response = await request('POST', `${queuePath(queue)}/messages:requeue?id=${message.id}`);
       toast(JSON.parse(response).requeued ? `Message ${message.id} is ready again.` : `Message ${message.id} is no longer a dead letter.`);
@@ -245,12 +258,12 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
 
   function remove(message) {
     dialog({
-      title: `Delete message ${message.id} of ${queue}?`,
+      title: `Delete message ${message.id} of ${message.movedTo ?? queue}?`,
       content: [h('p', {}, 'This cannot be undone.')],
       action: 'Delete 1 message',
       danger: true,
       onSubmit: async () => {
-        await request('DELETE', `${queuePath(queue)}/messages/${message.id}`);
+        await request('DELETE', `${queuePath(message.movedTo ?? queue)}/messages/${message.id}`);
         toast(`Message ${message.id} was deleted.`);
         onChange();
       },
@@ -259,8 +272,9 @@ export function messageList(queue, roles, onChange, {selectable = false, showSta
 
   return {
     element,
-    add(messages) {
-      rows.append(...messages.map(row));
+    /** `movedTo` is the dead-letter queue, if the messages are there. */
+    add(messages, movedTo) {
+      rows.append(...messages.map(message => row({...message, movedTo})));
       last = messages.at(-1)?.id ?? last;
     },
     last: () => last,

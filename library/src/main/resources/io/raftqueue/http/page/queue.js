@@ -5,7 +5,8 @@ import {errorTable} from './errors.js';
 import {bytes, count, duration, parseMillis, pluralize, rate} from './format.js';
 import {messages} from './json.js';
 import {messageList} from './messages.js';
-import {searchUrl, searchView} from './search.js';
+import {changeDeadLetters, withMoved} from './scan.js';
+import {movedList, searchUrl, searchView} from './search.js';
 import {queuePath, request} from './server.js';
 import {settingsForm} from './settings.js';
 import {ratesBetween} from './poller.js';
@@ -78,6 +79,15 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   const queue = () => poller.overview?.byName.get(name);
 
+  /** The number of messages in a state. That of the dead letters is an upper bound if they share a dead-letter queue. */
+  const inState = listed => (queue()?.[listed] ?? 0) + (listed === 'dead' ? queue()?.deadMoved ?? 0 : 0);
+
+  /** The dead-letter queue, or null if there is none that the token may see. */
+  function holder() {
+    const stats = poller.overview.byName.get(queue()?.deadLetterQueue);
+    return stats ? {name: stats.name, admin: (stats.may ?? poller.overview.may).includes('admin')} : null;
+  }
+
   function invalidate() {
     version++;
     loading = false;
@@ -120,11 +130,28 @@ export function queueView(name, initialState, initialParams, poller, back) {
 
   /** Returns the bulk actions for the selected state. Their dialogs count when they open, because the list may be old. */
   function bulkActions() {
-    if (!roles.includes('admin') || !queue()?.[state] || state === 'leased') {
+    if (!roles.includes('admin') || !inState(state) || state === 'leased') {
       return [];
+    }
+    if (state === 'dead' && holder()?.admin) {
+      return [['Requeue all…', 'requeue'], ['Purge…', 'delete']].map(([label, action]) =>
+        h('button', {type: 'button', onclick: () => confirmWithMoved(action)}, label));
     }
     const button = (label, confirm) => h('button', {type: 'button', onclick: () => queue()[state] ? confirm(queue()) : refresh()}, label);
     return state === 'dead' ? [button('Requeue all…', confirmRequeue), button('Purge…', confirmPurgeDead)] : [button('Purge…', confirmPurge)];
+  }
+
+  function confirmWithMoved(action) {
+    const verb = action === 'delete' ? 'Purge' : 'Requeue';
+    const status = h('div', {});
+    dialog({
+      title: `${verb} all dead letters of ${name}?`,
+      content: [h('p', {}, action === 'delete' ? 'They are permanently deleted' : 'They are delivered again',
+        `, including those that wait in ${holder().name}. Its other messages are kept.`), status],
+      action: `${verb} up to ${pluralize(inState('dead'), 'dead letter')}`,
+      danger: action === 'delete',
+      onSubmit: () => changeDeadLetters(action, withMoved(`${queuePath(name)}/dead-letters:${action}?all=true`, holder()), status, refresh),
+    });
   }
 
   function confirmPurge({ready, delayed}) {
@@ -192,6 +219,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   async function messagesInState() {
     const listed = state;
     const number = queue()?.[listed] ?? 0;
+    const total = inState(listed);
     const list = messageList(name, roles, refresh, {selectable: listed === 'dead'});
     const shown = h('span', {class: 'muted'});
     const more = h('div', {class: 'above', hidden: true}, shown,
@@ -208,15 +236,17 @@ export function queueView(name, initialState, initialParams, poller, back) {
     if (number > 0) {
       await addPage();
     }
-    const summary = number === 0 ? [] : listed === 'leased' ? [await consumers()]
-      : listed === 'ready' ? [] : [errorTable(name, listed, roles, refresh)];
+    const moved = listed === 'dead' ? holder() : null;
+    const summary = number === 0 && !moved ? [] : listed === 'leased' ? [await consumers()]
+      : listed === 'ready' ? [] : [errorTable(name, listed, roles, moved, refresh)];
     return [[
       h('div', {class: 'above'}, h('span', {class: 'muted'}, STATES[listed]), h('span', {class: 'gap'}),
         refreshButton(), ...bulkActions()),
       ...summary,
-      list.size() ? list.element : h('p', {class: 'none'}, `No ${listed} messages.`),
+      ...list.size() ? [list.element] : moved ? [] : [h('p', {class: 'none'}, `No ${listed} messages.`)],
       more,
-    ], number];
+      ...moved ? [movedList(name, roles, moved, refresh)] : [],
+    ], total];
   }
 
   async function consumers() {
@@ -231,7 +261,7 @@ export function queueView(name, initialState, initialParams, poller, back) {
   }
 
   async function search() {
-    return [await searchView(name, params, roles, refresh), 0];
+    return [await searchView(name, params, roles, holder(), refresh), 0];
   }
 
   async function settings() {
@@ -271,10 +301,10 @@ export function queueView(name, initialState, initialParams, poller, back) {
       + ` · ${count(stats.sent)} sent · ${count(stats.done)} done since it was created`);
     for (const tab of tabs) {
       setAttr(tab.link, 'aria-current', tab.tabState === state ? 'page' : null);
-      setText(tab.number, tab.tabState in STATES ? count(stats[tab.tabState]) : '');
+      setText(tab.number, tab.tabState in STATES ? count(inState(tab.tabState)) : '');
     }
     // Do not reload a list that the user may be reading, unless it changes between empty and non-empty.
-    if (!loading && (renderedCount == null || (state in STATES && (renderedCount === 0) !== (stats[state] === 0)))) {
+    if (!loading && (renderedCount == null || (state in STATES && (renderedCount === 0) !== (inState(state) === 0)))) {
       show({[SETTINGS]: settings, [SEARCH]: search}[state] ?? messagesInState);
     }
   }

@@ -1,14 +1,17 @@
 // Scans read a queue one bounded request at a time, so they can show progress and be stopped.
 
+import {toast} from './dialogs.js';
 import {h, setText} from './dom.js';
-import {count} from './format.js';
+import {count, pluralize} from './format.js';
 import {request} from './server.js';
 
 /**
- * A scan with its progress line. `onPage` gets each response, parsed and as text, and returns false to pause the scan.
+ * A scan of one or more paths, in turn, with its progress line. `onPage` gets each response, parsed and as text, and returns false to pause the scan.
  * `onEnd` runs when it is complete, paused, stopped or has failed.
  */
-export function scan(method, path, onPage, onEnd = () => {}) {
+export function scan(method, paths, onPage, onEnd = () => {}) {
+  const remaining = [...paths];
+  let scannedBefore = 0;
   let cursor = null;
   let scanned = 0;
   let total = 0;
@@ -29,12 +32,16 @@ export function scan(method, path, onPage, onEnd = () => {}) {
     try {
       // Leaving the page or closing the dialog also stops the scan.
       do {
-        const response = await request(method, `${path}${cursor ? `&cursor=${cursor}` : ''}`);
+        const response = await request(method, `${remaining[0]}${cursor ? `&cursor=${cursor}` : ''}`);
         const page = JSON.parse(response);
         cursor = page.cursor;
-        complete = !cursor;
         scanned += page.scanned;
-        total = Math.max(total, page.total);
+        total = Math.max(total, scannedBefore + page.total);
+        if (!cursor) {
+          remaining.shift();
+          scannedBefore = scanned;
+        }
+        complete = remaining.length === 0;
         bar.value = scanned / Math.max(1, total);
         setText(text, progress());
         if (onPage(page, response) === false) {
@@ -52,4 +59,23 @@ export function scan(method, path, onPage, onEnd = () => {}) {
 
   run();
   return element;
+}
+
+/** Returns the path, and if `holder` is set, also the one for the dead letters that were moved to that queue. */
+export const withMoved = (path, holder) => holder ? [path, `${path}&moved=true`] : [path];
+
+/** Requeues or deletes dead letters, with the progress in `status`. Resolves when all are done. */
+export function changeDeadLetters(action, paths, status, onChange) {
+  return new Promise(resolve => {
+    let changed = 0;
+    status.replaceChildren(scan('POST', paths, page => {
+      changed += page.requeued ?? page.deleted;
+    }, complete => {
+      toast(`${action === 'delete' ? 'Deleted' : 'Requeued'} ${pluralize(changed, 'dead letter')}${complete ? '' : ' so far'}.`);
+      onChange();
+      if (complete) { // otherwise the dialog stays open, with the reason and a button to continue
+        resolve();
+      }
+    }));
+  });
 }

@@ -3,7 +3,7 @@
 import {h} from './dom.js';
 import {messages} from './json.js';
 import {messageList} from './messages.js';
-import {scan} from './scan.js';
+import {scan, withMoved} from './scan.js';
 import {queuePath, request} from './server.js';
 
 const PAGE_SIZE = 50;
@@ -14,7 +14,7 @@ export const searchUrl = (queue, field, value) =>
   `#/queues/${encodeURIComponent(queue)}/search?${new URLSearchParams({[field]: value})}`;
 
 /** Returns the search form and the results for the criterion in `params`. */
-export async function searchView(queue, params, roles, onChange) {
+export async function searchView(queue, params, roles, holder, onChange) {
   const field = Object.keys(FIELDS).find(name => params.has(name)) ?? 'text';
   const value = params.get(field) ?? '';
   const select = h('select', {'aria-label': 'Search by'},
@@ -32,7 +32,7 @@ export async function searchView(queue, params, roles, onChange) {
   if (!value) {
     return [form, h('p', {class: 'none'}, 'Searches ready, leased and delayed messages and dead letters. Any text also looks in names, keys, groups, headers and errors.')];
   }
-  const list = messageList(queue, roles, onChange, {showState: true, expanded: field === 'id'});
+  const list = messageList(queue, roles, onChange, {holder, showState: true, expanded: field === 'id'});
   if (field === 'id') {
     try {
       list.add(messages(`[${(await request('GET', `${queuePath(queue)}/messages/${encodeURIComponent(value)}`)).trim()}]`));
@@ -44,8 +44,8 @@ export async function searchView(queue, params, roles, onChange) {
   const none = h('p', {class: 'none', hidden: true}, 'No message matches. Messages that were consumed are not kept.');
   const query = new URLSearchParams({[field]: value, limit: PAGE_SIZE, timeout: '4s', ...field === 'error' && {state: 'dead'}});
   let sincePause = 0;
-  const progress = scan('GET', `${queuePath(queue)}/messages:search?${query}`, (page, response) => {
-    list.add(messages(response));
+  const progress = scan('GET', withMoved(`${queuePath(queue)}/messages:search?${query}`, holder), (page, response) => {
+    list.add(messages(response), page.deadLetterQueue);
     sincePause += page.messages.length;
     return sincePause < PAGE_SIZE;
   }, complete => {
@@ -53,4 +53,23 @@ export async function searchView(queue, params, roles, onChange) {
     none.hidden = !complete || list.size() > 0;
   });
   return [form, progress, list.element, none];
+}
+
+/** Returns the list of the dead letters that wait in the dead-letter queue, which may also hold those of other queues. */
+export function movedList(queue, roles, holder, onChange) {
+  const list = messageList(queue, roles, onChange, {holder, selectable: true});
+  const none = h('p', {class: 'none', hidden: true}, `No dead letters of ${queue} wait in ${holder.name}.`);
+  let sincePause = 0;
+  const progress = scan('GET', [`${queuePath(queue)}/messages:search?moved=true&limit=${PAGE_SIZE}&timeout=4s`], (page, response) => {
+    list.add(messages(response), page.deadLetterQueue);
+    sincePause += page.messages.length;
+    return sincePause < PAGE_SIZE;
+  }, complete => {
+    sincePause = 0;
+    progress.hidden = complete;
+    none.hidden = !complete || list.size() > 0;
+  });
+  const link = h('a', {href: `#/queues/${encodeURIComponent(holder.name)}`}, holder.name);
+  return h('div', {class: 'moved'}, h('div', {class: 'above'}, h('span', {class: 'muted'}, 'Moved to ', link, ', and listed by their ids there.')),
+    list.element, progress, none);
 }

@@ -11,11 +11,13 @@ import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.ConfigureOptions;
 import io.raftqueue.internal.queue.DeliveryCommand;
+import io.raftqueue.internal.queue.ExtendExpiry;
 import io.raftqueue.internal.queue.MessageBody;
 import io.raftqueue.internal.queue.MessageCodec;
 import io.raftqueue.internal.queue.MoveDeadLetters;
 import io.raftqueue.internal.queue.Outcome;
 import io.raftqueue.internal.queue.QueueState;
+import io.raftqueue.internal.queue.Redrive;
 import io.raftqueue.internal.queue.ReplicatedQueueStats;
 import io.raftqueue.internal.queue.Result;
 import io.raftqueue.internal.queue.Scheduling;
@@ -176,6 +178,23 @@ class RestartAfterEveryCommandTest {
             return random.nextInt(8) > 0 ? plainCommand() : new ClientCommand(++sessions, 1, 0, plainCommand());
         }
 
+        private Command redrive(String queue, long uid) {
+            boolean dead = random.nextInt(3) == 0;
+            String target = "q" + random.nextInt(3);
+            List<DeliveryCommand.Rewritten> messages = state
+                    .messages(
+                            queue,
+                            dead ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED),
+                            anyId(queue) / 2,
+                            3)
+                    .stream()
+                    .map(found -> new DeliveryCommand.Rewritten(found.id(), found.bodyQueue(), found.body(), message()))
+                    .toList();
+            return messages.isEmpty() || target.equals(queue)
+                    ? new DeliveryCommand.Delete(queue, anyId(queue))
+                    : new Redrive(queue, uid, dead, target, messages);
+        }
+
         private Command plainCommand() {
             String queue = "q" + random.nextInt(3);
             ReplicatedQueueStats stats = state.stats(queue);
@@ -196,7 +215,11 @@ class RestartAfterEveryCommandTest {
                             ? new DeliveryCommand.PassTime(queue)
                             : new ShortenDelays(queue, 1_000, 0, anyId(queue), Long.MAX_VALUE);
                 case 4 -> new DeliveryCommand.Requeue(queue, 0, 1 + random.nextInt(4));
-                case 5, 6 -> new DeliveryCommand.Delete(queue, anyId(queue));
+                case 5 ->
+                    random.nextInt(3) == 0
+                            ? new ExtendExpiry(queue, 1_000, 3_000, 0)
+                            : new DeliveryCommand.Delete(queue, anyId(queue));
+                case 6 -> redrive(queue, uid);
                 case 7 -> new DeliveryCommand.Extend(queue, uid, recentDeliveries(uid), 2_000);
                 case 8, 9, 10 -> new Command.Take(queue, 1 + random.nextInt(4), 0, random.nextBoolean());
                 case 11, 12, 13 -> putBack(queue, uid, stats == null ? 2 : stats.nextId());

@@ -187,6 +187,22 @@ class GoldenCommandsTest {
                 batch(
                         8,
                         new DeliveryCommand.Lease("orders", 8, 9, 0, 10, "w", true, 0, true, new Pipelining(4, true))));
+        batches.put(
+                "redrive",
+                batch(
+                        8,
+                        new Redrive(
+                                "dead",
+                                5,
+                                false,
+                                "orders",
+                                List.of(new DeliveryCommand.Rewritten(300, 5, 300, hi())))));
+        batches.put(
+                "redrive-dead",
+                batch(
+                        8,
+                        new Redrive(
+                                "dead", 5, true, "orders", List.of(new DeliveryCommand.Rewritten(300, 5, 300, hi())))));
         assertPinned("/golden/commands-v8.txt", batches);
     }
 

@@ -476,6 +476,8 @@ final class ReferenceModel {
             return cancel(queue == null ? new ModelQueue(0, 1) : queue, cancel.name());
         } else if (command instanceof MoveDeadLetters move) {
             return move(queue, move);
+        } else if (command instanceof Redrive redrive) {
+            return redrive(queue, redrive);
         }
         boolean creates = command instanceof Command.Send
                 || command instanceof Command.SendAll
@@ -606,6 +608,42 @@ final class ReferenceModel {
     private static void discard(ModelQueue queue, Message message) {
         queue.messages.remove(message.id);
         queue.purged++;
+    }
+
+    private Result redrive(ModelQueue queue, Redrive redrive) {
+        ModelQueue target = queues.get(redrive.target());
+        if (queue == null || queue.uid != redrive.queueUid()) {
+            return new Result.Requeued(0);
+        } else if (target == null) {
+            return new Result.Refused(Result.Refusal.QUEUE_REQUIRED);
+        } else if (queue.setting(Setting.FIFO) != target.setting(Setting.FIFO)) {
+            return new Result.Refused(Result.Refusal.DEAD_LETTER_KIND);
+        }
+        int moved = 0;
+        for (DeliveryCommand.Rewritten item : redrive.messages()) {
+            Message message = queue.messages.get(item.id());
+            Set<StoredState> states =
+                    redrive.dead() ? StoredState.DEAD : Set.of(StoredState.READY, StoredState.DELAYED);
+            if (message == null || !states.contains(message.state)) {
+                continue;
+            }
+            if (message.bodyQueue != item.bodyQueue() || message.body != item.body()) {
+                break;
+            }
+            List<Message> then = new ArrayList<>(target.in(state -> !state.isDead()));
+            then.add(new Message(0, item.content(), 0, 0));
+            if (exceedsCapacity(target, then)) {
+                return moved == 0 ? new Result.Refused(Result.Refusal.QUEUE_FULL) : new Result.Requeued(moved);
+            }
+            int priority = item.content().group() == null ? item.content().priority() : 0;
+            add(
+                    target,
+                    new OutgoingMessage(
+                            item.content(), 0, -1, new Scheduling(priority, Scheduling.OnName.UNNAMED, false)));
+            discard(queue, message);
+            moved++;
+        }
+        return new Result.Requeued(moved);
     }
 
     private Result move(ModelQueue queue, MoveDeadLetters move) {

@@ -611,7 +611,9 @@ class StateModelTest {
                 case 18 ->
                     index % 2 == 0
                             ? new DeliveryCommand.Requeue(queue, 0, 1)
-                            : new ExtendExpiry(queue, index % 5 * 100, index % 7 * 100, index % 3 * 4);
+                            : index % 4 == 1
+                                    ? redrive(queue)
+                                    : new ExtendExpiry(queue, index % 5 * 100, index % 7 * 100, index % 3 * 4);
                 case 19, 20 -> move(queue);
                 default -> configureJobs(queue);
             };
@@ -680,6 +682,27 @@ class StateModelTest {
                             labels,
                             random.nextBoolean() ? Set.of() : Set.of("l00"),
                             time()));
+        }
+
+        /** Draws no random numbers, which would change the scenarios that detect the injected bugs. */
+        private Command redrive(String queue) {
+            ReplicatedQueueStats stats = state.stats(queue);
+            var body = new MessageBody(
+                    new byte[(int) (index % 5)], "text/plain", Map.of(":priority", "" + index % 3), 0, null);
+            List<DeliveryCommand.Rewritten> messages = new ArrayList<>();
+            for (StoredMessage message : state.messages(queue, EnumSet.allOf(StoredState.class), 0, 4)) {
+                long stale = (index + message.id()) % 11 == 0 ? 1 : 0;
+                messages.add(
+                        new DeliveryCommand.Rewritten(message.id(), message.bodyQueue(), message.body() + stale, body));
+            }
+            messages.add(new DeliveryCommand.Rewritten(1, 1, 1, body));
+            String target = "q" + index / 4 % 3;
+            return new Redrive(
+                    queue,
+                    stats == null ? 1 : stats.uid(),
+                    index % 7 < 3,
+                    target.equals(queue) ? "missing" : target,
+                    messages);
         }
 
         /** Prepares a move as the leader does, and returns it or one of those before. */

@@ -231,6 +231,8 @@ final class StateScript implements Changes {
             case "edit" ->
                 new DeliveryCommand.RequeueEdited(
                         queue, Long.parseLong(words[2]), sending(words[3]).message());
+            case "redrive" -> redrive(words, false);
+            case "redrivedead" -> redrive(words, true);
             case "ready" -> new DeliveryCommand.MakeReady(queue, Long.parseLong(words[2]));
             case "remove" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]));
             case "removedead" -> new DeliveryCommand.Delete(queue, Long.parseLong(words[2]), true);
@@ -273,6 +275,18 @@ final class StateScript implements Changes {
                 .map(word -> word.split("=", 2))
                 .map(parts -> new SendingCommand.TargetedSend(parts[0], sending(parts[1])))
                 .toList();
+    }
+
+    private Command redrive(String[] words, boolean dead) {
+        String queue = words[1];
+        List<DeliveryCommand.Rewritten> messages = new ArrayList<>();
+        for (String word : List.of(words).subList(3, words.length)) {
+            String[] parts = word.split("/", 2);
+            long id = Long.parseLong(parts[0]);
+            messages.add(new DeliveryCommand.Rewritten(
+                    id, uid(queue), id, sending(parts[1]).message()));
+        }
+        return new Redrive(queue, uid(queue), dead, words[2], messages);
     }
 
     private Command receive(String queue, int max, long seconds) {

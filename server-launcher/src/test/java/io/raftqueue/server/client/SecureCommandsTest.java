@@ -3,6 +3,7 @@ package io.raftqueue.server.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftqueue.RaftNode;
 import io.raftqueue.Tls;
 import io.raftqueue.http.HttpAdapter;
@@ -48,6 +49,44 @@ class SecureCommandsTest {
                     .forEach((command, roles) -> assertThat(CommandRun.queue(environment, command.split(" ", -1))
                                     .err())
                             .contains("queue token NAME " + roles + "\""));
+        }
+    }
+
+    @Test
+    void requeueByErrorLeavesOutADeadLetterQueueThatTheTokenMayNotChange() throws Exception {
+        Path access = directory.resolve("access.txt");
+        String token = AccessFile.addToken(access, "shop", List.of("admin", "orders"));
+        String line = Files.readAllLines(access).stream()
+                .filter(each -> each.startsWith("shop"))
+                .findFirst()
+                .orElseThrow();
+        Files.writeString(access, line + "\n" + line.replace("admin", "browse").replace("orders", "parked") + "\n");
+        try (RaftNode node = RaftNode.temporary();
+                HttpAdapter http = HttpAdapter.builder(node)
+                        .address("127.0.0.1:0")
+                        .access(access)
+                        .start()) {
+            var environment =
+                    Map.of("HOME", "/nonexistent", "RAFTQUEUE_SERVER", http.address(), "RAFTQUEUE_TOKEN", token);
+            var orders = node.queue("orders", String.class);
+            var parked = node.queue("parked", String.class);
+            parked.configure(settings -> settings.maxMessages(1));
+            orders.configure(settings -> settings.deadLetterQueue("parked"));
+            for (String payload : List.of("moves", "stays")) {
+                orders.send(payload);
+                orders.leaseAsync(Duration.ofSeconds(30)).join().reject("no customer");
+            }
+            await().atMost(Duration.ofSeconds(60)).until(() -> parked.size() == 1);
+            String error = new ObjectMapper()
+                    .readTree(CommandRun.queue(environment, "errors", "orders").out())
+                    .path("id")
+                    .asText();
+
+            CommandRun run = CommandRun.queue(environment, "errors", "orders", "--requeue=" + error);
+
+            assertThat(run.code()).as(run.err()).isZero();
+            assertThat(run.err()).contains("lacks the role admin");
+            assertThat(List.of(orders.size(), parked.size())).containsExactly(1L, 1L);
         }
     }
 

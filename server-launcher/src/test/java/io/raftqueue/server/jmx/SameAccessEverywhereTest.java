@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -197,6 +198,31 @@ class SameAccessEverywhereTest {
                 }
             }
         }
+    }
+
+    @Test
+    void movedDeadLettersNeedTheRoleForBothQueues() throws Exception {
+        RaftQueue<String> queue = newQueue();
+        queue.configure(settings -> settings.deadLetterQueue("payroll"));
+        await().atMost(WAIT).until(() -> queue.deadLetters().size() == 0);
+        String path = "/queues/" + queue.name();
+
+        for (String route : List.of("/errors?", "/messages:search?")) {
+            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("shop"))))
+                    .isFalse();
+            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("reader"))))
+                    .isTrue();
+        }
+        for (String route :
+                List.of("/dead-letters:requeue?all=true&", "/dead-letters:delete?all=true&", "/dead/1/requeue?")) {
+            var body = HttpRequest.BodyPublishers.ofString(route.startsWith("/dead/") ? "edited" : "");
+            assertThat(isServed(request(path + route + "moved=true", TOKENS.get("shop"))
+                            .POST(body)))
+                    .isFalse();
+        }
+        assertThat(HTTP.send(request("/overview", TOKENS.get("shop")).build(), HttpResponse.BodyHandlers.ofString())
+                        .body())
+                .doesNotContain("payroll");
     }
 
     private static RaftQueue<String> newQueue() {

@@ -22,7 +22,8 @@ record Diagnosis(
     enum Unmovable {
         MISSING,
         OTHER_KIND,
-        FULL
+        FULL,
+        TOO_LARGE
     }
 
     /**

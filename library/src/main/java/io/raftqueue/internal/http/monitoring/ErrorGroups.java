@@ -3,6 +3,7 @@ package io.raftqueue.internal.http.monitoring;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.raftqueue.MessageStatus;
 import io.raftqueue.internal.http.json.JsonText;
+import io.raftqueue.internal.queue.Origin;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Comparator;
@@ -56,9 +57,16 @@ public final class ErrorGroups {
         }
     }
 
+    /** Returns the last error of a message, which one in a dead-letter queue has among its headers; null if it has none. */
+    public static @Nullable String lastError(MessageStatus<?> message) {
+        return message.error() != null
+                ? message.error()
+                : Origin.error(message.message().headers());
+    }
+
     /** Counts a message, unless it has no error. Returns whether there is room for another kind of error. */
     public boolean add(MessageStatus<?> message) {
-        String error = message.error();
+        String error = lastError(message);
         if (error != null) {
             ErrorPattern pattern = ErrorPattern.of(error);
             groups.computeIfAbsent(

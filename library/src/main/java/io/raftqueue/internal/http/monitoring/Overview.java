@@ -11,6 +11,7 @@ import io.raftqueue.internal.http.auth.Principal;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.json.MemberJson;
 import io.raftqueue.internal.spi.NodeInternals;
+import io.raftqueue.internal.spi.QueueMetric;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,8 +19,10 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Builds the web UI's overview in one response: health issues, members, and the stats of all queues. */
@@ -59,21 +62,40 @@ public record Overview(RaftNode node, StatsHistory history, QueueDiagnostics dia
             writeNodes(json, status);
             issues.addAll(NodeHealth.of(status));
         }
-        // Without a leader nothing can be consumed, so do not report that for every queue.
+        Set<String> holders = queues.stream()
+                .filter(queue -> QueueMetric.movedDeadLetters(queue, node) > 0)
+                .flatMap(queue -> Stream.ofNullable(queue.settings().deadLetterQueue()))
+                .collect(Collectors.toSet());
+        // Without a leader nothing can be consumed, and a dead-letter queue needs no consumers.
         issues.addAll(QueueHealth.of(
                 queues,
-                status.leaderId() == null ? queue -> Duration.ZERO : history::idleTime,
+                queue -> status.leaderId() == null || holders.contains(queue.name())
+                        ? Duration.ZERO
+                        : history.idleTime(queue),
                 diagnostics::of,
                 this::refusesSends));
+        issues.addAll(QueueHealth.ofDeadLetterQueues(
+                queues,
+                queue -> seesDeadLetterQueue(principal, queue) ? QueueMetric.movedDeadLetters(queue, node) : 0,
+                node::queueStats));
         issues.sort(Comparator.comparing(issue -> !issue.critical()));
         JsonText.writeObjects(json, "troubles", issues, Overview::writeIssue);
         JsonText.writeObjects(json, "queues", queues, (out, queue) -> {
             writeQueue(out, queue);
+            if (seesDeadLetterQueue(principal, queue)) {
+                out.writeStringField("deadLetterQueue", queue.settings().deadLetterQueue());
+                out.writeNumberField("deadMoved", QueueMetric.movedDeadLetters(queue, node));
+            }
             List<String> may = roles(role -> principal.may(role, queue.name()));
             if (!may.equals(everywhere)) {
                 JsonText.writeStrings(out, "may", may);
             }
         });
+    }
+
+    private static boolean seesDeadLetterQueue(Principal principal, QueueStats queue) {
+        String holder = queue.settings().deadLetterQueue();
+        return holder != null && principal.may(ClientRole.BROWSE, holder);
     }
 
     private static void writeNodes(JsonGenerator json, NodeStatus status) throws IOException {

@@ -171,9 +171,12 @@ public final class QueueDiagnostics {
             return Diagnosis.Unmovable.OTHER_KIND;
         }
         Observed known = observed.get(queue.name());
-        boolean tooLarge =
+        if (known != null && target.maxBytes() > 0 && known.nextMoveBytes > target.maxBytes() && !target.isFull()) {
+            return Diagnosis.Unmovable.TOO_LARGE;
+        }
+        boolean noRoom =
                 target.maxBytes() > 0 && known != null && target.bytes() + known.nextMoveBytes > target.maxBytes();
-        return target.isFull() || tooLarge ? Diagnosis.Unmovable.FULL : null;
+        return target.isFull() || noRoom ? Diagnosis.Unmovable.FULL : null;
     }
 
     /** Returns the size of the first dead letter that is to be moved, or 0. */

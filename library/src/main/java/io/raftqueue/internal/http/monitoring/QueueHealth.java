@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Describes the health issues of queues. All queues with the same problem share one issue. */
 final class QueueHealth {
@@ -119,6 +121,36 @@ final class QueueHealth {
         return found;
     }
 
+    /**
+     * Returns an issue for each of the fullest dead-letter queues.
+     *
+     * @param queues the queues that the caller may see
+     * @param moved returns how many dead letters of a queue wait in its dead-letter queue, at most
+     */
+    static List<HealthIssue> ofDeadLetterQueues(
+            List<QueueStats> queues, ToLongFunction<QueueStats> moved, Function<String, @Nullable QueueStats> byName) {
+        Map<String, List<QueueStats>> sources = queues.stream()
+                .filter(queue -> moved.applyAsLong(queue) > 0)
+                .collect(Collectors.groupingBy(
+                        queue -> String.valueOf(queue.settings().deadLetterQueue())));
+        return sources.keySet().stream()
+                .flatMap(name -> Stream.ofNullable(byName.apply(name)))
+                .sorted(Comparator.comparingLong(QueueStats::depth).reversed())
+                .limit(MAX_NAMED)
+                .map(holder -> {
+                    var all = AffectedQueues.of(sources.getOrDefault(holder.name(), List.of()), moved);
+                    var affected = new AffectedQueues(
+                            all.first(), all.more(), Math.min(all.messages(), holder.depth() + holder.delayed()));
+                    return affected.issue(
+                            "dead-letters",
+                            false,
+                            affected.count("dead letter") + " in " + holder.name() + ", the dead-letter queue of "
+                                    + affected.names(),
+                            "Check why they failed, then requeue or delete them. " + seeErrors(affected));
+                })
+                .toList();
+    }
+
     private static long messages(QueueStats queue) {
         return queue.depth() + queue.leased() + queue.delayed() + queue.dead();
     }
@@ -139,11 +171,13 @@ final class QueueHealth {
             case MISSING -> "that queue does not exist";
             case OTHER_KIND -> "only one of the two is an SQS FIFO queue";
             case FULL -> "that queue is full";
+            case TOO_LARGE -> "the first is larger than its maxBytes";
         };
         String remedy = switch (cause) {
             case MISSING -> "Create it";
             case OTHER_KIND -> "Recreate it as the same kind";
             case FULL -> "Consume its messages or raise its limits";
+            case TOO_LARGE -> "Raise that limit";
         };
         return new HealthIssue(
                 "dead-letters-not-moved",

@@ -5,6 +5,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.codec.EncodedMessage;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Uri;
+import io.raftqueue.internal.http.monitoring.ErrorGroups;
 import io.raftqueue.internal.http.monitoring.ErrorPattern;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -51,7 +52,7 @@ record MessageFilter(
                 && (group == null || group.equals(message.group()))
                 && (name == null || name.equals(message.name()))
                 && (header == null || hasHeader(message.headers(), header))
-                && (error == null || hasError(status.error(), error))
+                && (error == null || hasError(ErrorGroups.lastError(status), error))
                 && (text == null || hasText(status, text));
     }
 

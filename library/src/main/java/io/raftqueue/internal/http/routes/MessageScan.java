@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One request's part of a scan through a queue, in id order. It is bounded by a number of messages and by half of the
@@ -41,6 +42,7 @@ final class MessageScan {
     private final RaftNode node;
     private final RaftQueue<EncodedMessage> queue;
     private final Set<MessageState> states;
+    private final @Nullable MovedDeadLetters moved;
     private final int maxMessages;
     private final long deadlineNanos;
 
@@ -53,7 +55,16 @@ final class MessageScan {
     private boolean satisfied;
     private volatile boolean cancelled;
 
-    MessageScan(Call call, RaftNode node, RaftQueue<EncodedMessage> queue, Set<MessageState> states, Duration timeout) {
+    /** @param moved if not null, the queue is their dead-letter queue, and the visitor sees only them */
+    MessageScan(
+            Call call,
+            RaftNode node,
+            RaftQueue<EncodedMessage> queue,
+            Set<MessageState> states,
+            @Nullable MovedDeadLetters moved,
+            Duration timeout) {
+        this.moved = moved;
+        this.from = call.uri().id("from");
         this.node = node;
         this.queue = queue;
         this.states = states;
@@ -108,7 +119,8 @@ final class MessageScan {
             from = id + 1;
             if (id < end) {
                 scanned++;
-                satisfied = !visitor.test(message) || scanned == maxMessages;
+                MessageStatus<EncodedMessage> shown = moved == null ? message : moved.view(message);
+                satisfied = (shown != null && !visitor.test(shown)) || scanned == maxMessages;
             }
             return from < end && !satisfied && System.nanoTime() - sliceEnd < 0;
         });
@@ -140,6 +152,9 @@ final class MessageScan {
     void writeProgress(JsonGenerator json) throws IOException {
         json.writeNumberField("scanned", scanned);
         json.writeNumberField("total", total);
+        if (moved != null) {
+            json.writeStringField("deadLetterQueue", moved.holder());
+        }
         if (from < end) {
             json.writeStringField("cursor", from + "-" + end);
         }

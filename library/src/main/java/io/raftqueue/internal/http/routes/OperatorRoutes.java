@@ -16,6 +16,7 @@ import io.raftqueue.internal.http.Uri;
 import io.raftqueue.internal.http.auth.Permission;
 import io.raftqueue.internal.http.json.JsonText;
 import io.raftqueue.internal.http.server.Call;
+import io.raftqueue.internal.spi.BulkOperations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +38,7 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
     }
 
     private CompletableFuture<Response> requeueEdited(Call call) {
-        Duration timeout = TimeParameters.timeout(call);
+        Duration timeout = TimeParameters.timeout(call, MovedDeadLetters.PARAMETER);
         Unsupported.rejectConditions(call);
         Unsupported.rejectIdempotencyKey(call);
         long id = Uri.id("id", call.uri().path().get(3));
@@ -49,12 +50,25 @@ record OperatorRoutes(RaftNode node, QueueRoutes queues) {
         String contentType = QueueRoutes.contentType(call);
         EncodedMessage edited = SendJson.message(call.body(), contentType);
         ReadAsHeader readAs = ReadAsHeader.payload(contentType, call.body());
+        MovedDeadLetters moved = MovedDeadLetters.requested(call, node, Operation.MANAGE);
         return queues.runBlocking(queues.queue(call, timeout), timeout, queue -> {
-            if (!queue.deadLetters().requeue(id, edited)) {
+            boolean requeued = moved == null
+                    ? queue.deadLetters().requeue(id, edited)
+                    : redrive(queues.queue(call, moved.holder(), timeout), moved, id, queue, edited);
+            if (!requeued) {
                 throw Problem.NOT_FOUND.reject("there is no dead letter " + id + " in queue " + queue.name());
             }
             return readAs.addTo(Response.json(200, JsonText.count("requeued", 1)));
         });
+    }
+
+    private boolean redrive(
+            RaftQueue<EncodedMessage> holder,
+            MovedDeadLetters moved,
+            long id,
+            RaftQueue<EncodedMessage> source,
+            EncodedMessage edited) {
+        return BulkOperations.of(node).redrive(holder, moved.among(List.of(id), holder), source, edited) == 1;
     }
 
     private CompletableFuture<Response> release(Call call) {

@@ -7,6 +7,7 @@ import io.raftqueue.MessageStatus;
 import io.raftqueue.RaftNode;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.codec.EncodedMessage;
+import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.internal.access.Operation;
 import io.raftqueue.internal.http.Problem;
 import io.raftqueue.internal.http.Response;
@@ -39,7 +40,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     private static final int MAX_CHANGES = 5_000;
 
     void addTo(RestRoutes routes) {
-        BulkOperations bulk = BulkOperations.of(node);
+
         routes.read("/queues/{}/messages/{}", Permission.onQueueInPath(BROWSE), this::get);
         routes.read("/queues/{}/messages:find", Permission.onQueueInPath(BROWSE), this::find);
         routes.read("/queues/{}/messages:search", Permission.onQueueInPath(BROWSE), this::search);
@@ -48,12 +49,12 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 "POST",
                 "/queues/{}/dead-letters:requeue",
                 Permission.onQueueInPath(Operation.MANAGE),
-                call -> change(call, "requeued", bulk::requeueDeadLetters));
+                call -> change(call, true));
         routes.on(
                 "POST",
                 "/queues/{}/dead-letters:delete",
                 Permission.onQueueInPath(Operation.MANAGE),
-                call -> change(call, "deleted", bulk::deleteDeadLetters));
+                call -> change(call, false));
     }
 
     private CompletableFuture<Response> get(Call call) {
@@ -109,13 +110,15 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                 "error",
                 "state",
                 "limit",
+                "from",
+                MovedDeadLetters.PARAMETER,
                 MessageScan.CURSOR,
                 MessageScan.SCAN,
                 PayloadMode.PARAMETER);
         PayloadMode mode = PayloadMode.of(call.uri());
         MessageFilter filter = MessageFilter.of(call.uri());
         var matches = new Matches(call, call.uri().number("limit", 1, MAX_MATCHES, 10), mode);
-        MessageScan scan = scan(call, states(call, ALL), timeout);
+        MessageScan scan = scan(call, ALL, MovedDeadLetters.requested(call, node, Operation.BROWSE), timeout);
         return scan.run(call, throttle, message -> !filter.matches(message) || matches.add(message))
                 .thenApply(unused -> finish(
                         matches.out, "]," + JsonText.object(scan::writeProgress).substring(1) + "\n"));
@@ -148,33 +151,41 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
     }
 
     private CompletableFuture<Response> errors(Call call) {
-        Duration timeout = TimeParameters.timeout(call, "state", MessageScan.CURSOR, MessageScan.SCAN);
+        Duration timeout =
+                TimeParameters.timeout(call, "state", MovedDeadLetters.PARAMETER, MessageScan.CURSOR, MessageScan.SCAN);
         var groups = new ErrorGroups();
-        MessageScan scan = scan(call, states(call, DEAD), timeout);
+        MessageScan scan = scan(call, DEAD, MovedDeadLetters.requested(call, node, Operation.BROWSE), timeout);
         return scan.run(call, throttle, groups::add)
                 .thenApply(unused ->
                         Response.json(200, withProgress(scan, groups::write)).with("Cache-Control", "no-store"));
     }
 
     /** Safe to repeat: a message that is no longer a dead letter is skipped. */
-    private CompletableFuture<Response> change(
-            Call call, String verb, ToLongBiFunction<RaftQueue<?>, List<Long>> action) {
-        Duration timeout = TimeParameters.timeout(call, "ids", "error", MessageScan.CURSOR, MessageScan.SCAN);
+    private CompletableFuture<Response> change(Call call, boolean requeue) {
+        Duration timeout = TimeParameters.timeout(
+                call, "ids", "error", "all", MovedDeadLetters.PARAMETER, MessageScan.CURSOR, MessageScan.SCAN);
         Unsupported.rejectBody(call);
         MessageFilter filter = MessageFilter.of(call.uri());
         String listed = call.uri().parameter("ids");
-        if ((listed == null) == (filter.error() == null)) {
-            throw Problem.MALFORMED.reject("specify the dead letters: either ?ids=12,17, or ?error= with an id from "
-                    + "GET /queues/NAME/errors");
+        if (Stream.of(listed != null, filter.error() != null, call.uri().flag("all"))
+                        .filter(given -> given)
+                        .count()
+                != 1) {
+            throw Problem.MALFORMED.reject(
+                    "specify the dead letters: either ?all=true, ?ids=12,17, or ?error= with an id from "
+                            + "GET /queues/NAME/errors");
         }
-        RaftQueue<EncodedMessage> queue = queues.queue(call, timeout);
+        MovedDeadLetters moved = MovedDeadLetters.requested(call, node, Operation.MANAGE);
+        RaftQueue<EncodedMessage> queue = holder(call, moved, timeout);
+        String verb = requeue ? "requeued" : "deleted";
+        ToLongBiFunction<RaftQueue<?>, List<Long>> action = action(requeue, moved);
         if (listed != null) {
             List<Long> ids = Stream.of(listed.split(",", -1))
                     .map(id -> Uri.id("an element of ids", id))
                     .distinct()
                     .toList();
             return queues.runBlocking(queue, timeout, timed -> {
-                long changed = action.applyAsLong(timed, ids);
+                long changed = action.applyAsLong(timed, moved == null ? ids : moved.among(ids, timed));
                 if (changed == 0 && node.queueStats(queue.name()) == null) {
                     throw QueueRoutes.noSuchQueue(queue.name());
                 }
@@ -182,7 +193,7 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
             });
         }
         var ids = new ArrayList<Long>();
-        MessageScan scan = scan(call, DEAD, timeout);
+        MessageScan scan = scan(call, DEAD, moved, timeout);
         return scan.run(call, throttle, message -> {
                     if (filter.matches(message)) {
                         ids.add(message.message().id());
@@ -196,6 +207,15 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                                 200,
                                 withProgress(
                                         scan, json -> json.writeNumberField(verb, action.applyAsLong(timed, ids))))));
+    }
+
+    private ToLongBiFunction<RaftQueue<?>, List<Long>> action(boolean requeue, @Nullable MovedDeadLetters moved) {
+        BulkOperations bulk = BulkOperations.of(node);
+        if (moved == null) {
+            return requeue ? bulk::requeueDeadLetters : bulk::deleteDeadLetters;
+        }
+        RaftQueue<EncodedMessage> source = node.queue(moved.source(), PayloadCodec.raw());
+        return requeue ? (holder, ids) -> bulk.redrive(holder, ids, source, null) : bulk::deleteMessages;
     }
 
     private static String withProgress(MessageScan scan, JsonText.Fields result) {
@@ -216,7 +236,23 @@ record SearchRoutes(RaftNode node, QueueRoutes queues, ScanThrottle throttle) {
                                 .toList());
     }
 
-    private MessageScan scan(Call call, Set<MessageState> states, Duration timeout) {
-        return new MessageScan(call, node, queues.queue(call, timeout), states, timeout);
+    private RaftQueue<EncodedMessage> holder(Call call, @Nullable MovedDeadLetters moved, Duration timeout) {
+        return moved == null ? queues.queue(call, timeout) : queues.queue(call, moved.holder(), timeout);
+    }
+
+    private MessageScan scan(
+            Call call, Set<MessageState> defaults, @Nullable MovedDeadLetters moved, Duration timeout) {
+        Set<MessageState> states = states(call, defaults);
+        if (moved != null && !states.contains(MessageState.DEAD)) {
+            throw Problem.MALFORMED.reject(
+                    "state must be dead or omitted with moved=true: only dead letters are moved");
+        }
+        return new MessageScan(
+                call,
+                node,
+                holder(call, moved, timeout),
+                moved == null ? states : MovedDeadLetters.STATES,
+                moved,
+                timeout);
     }
 }

@@ -10,6 +10,7 @@ import io.raftqueue.internal.text.TextInput;
 import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
+import io.raftqueue.server.client.messages.MovedOption;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
 import io.raftqueue.server.client.terminal.Output;
@@ -69,9 +70,9 @@ public final class MessageCommands {
     /** Corrects a dead letter. */
     @Command(
             name = "edit",
-            customSynopsis = "queue edit QUEUE ID [--content-type=TYPE] [OPTIONS] < PAYLOAD",
+            customSynopsis = "queue edit QUEUE ID [--content-type=TYPE] [--moved] [OPTIONS] < PAYLOAD",
             description = "Replace a dead letter's payload with stdin and requeue it, in one atomic step. The message "
-                    + "keeps its id, key, group and headers.",
+                    + "keeps its key, group and headers, and without --moved its id.",
             footer = {"", EXIT_CODES, "3 if there is no such dead letter."})
     public static final class Edit extends SingleMessageCommand {
         @Option(
@@ -81,11 +82,14 @@ public final class MessageCommands {
                         "Content type, such as text/csv. Default: that of the dead letter; if it is plain text or bytes, detected from the payload.")
         private @Nullable String contentType;
 
+        @Mixin
+        private final MovedOption moved = new MovedOption();
+
         private boolean converted;
 
         @Override
         public @Nullable Integer call() throws InterruptedException {
-            String path = path("dead") + "/requeue";
+            String path = path("dead") + "/requeue" + (moved.isSet() ? "?moved=true" : "");
             byte[] payload = readPayload();
             ClusterClient client = server.connect().skipUnresponsive();
             String before = contentType != null ? contentType : storedType(client);
@@ -103,8 +107,13 @@ public final class MessageCommands {
         }
 
         private String storedType(ClusterClient client) throws InterruptedException {
-            JsonNode message = client.get(path("messages")).json();
-            if (!message.path("state").asText().equals("dead")) {
+            String holder = moved.isSet() ? MovedOption.holder(client, queue, server.output()) : queue;
+            JsonNode message = holder == null
+                    ? null
+                    : client.get(ClusterClient.queue(holder) + "/messages/" + id)
+                            .json();
+            if (message == null
+                    || (!moved.isSet() && !message.path("state").asText().equals("dead"))) {
                 throw CommandFailure.notFound("there is no dead letter " + id + " in queue " + queue);
             }
             return message.path("contentType").asText();

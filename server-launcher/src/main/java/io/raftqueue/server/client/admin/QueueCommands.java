@@ -11,7 +11,9 @@ import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.ServerOptions;
 import io.raftqueue.server.client.SingleQueueCommand;
 import io.raftqueue.server.client.messages.BatchReader;
+import io.raftqueue.server.client.messages.DeadLetterChange;
 import io.raftqueue.server.client.messages.Leased;
+import io.raftqueue.server.client.messages.MovedOption;
 import io.raftqueue.server.client.messages.QueueClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Confirmation;
@@ -106,6 +108,10 @@ public final class QueueCommands {
             if (overview.has("heldBackBy")) {
                 remarks.add("held back by " + overview.path("heldBackBy").asText());
             }
+            if (overview.path("deadMoved").asLong() > 0) {
+                remarks.add("up to " + overview.path("deadMoved").asLong() + " dead in "
+                        + overview.path("deadLetterQueue").asText());
+            }
             return String.join(", ", remarks);
         }
     }
@@ -180,7 +186,7 @@ public final class QueueCommands {
     /** Requeues dead letters. */
     @Command(
             name = "requeue",
-            customSynopsis = "queue requeue QUEUE [ID] [OPTIONS]",
+            customSynopsis = "queue requeue QUEUE [ID] [--moved] [OPTIONS]",
             description = "Requeue one or all dead letters for delivery.",
             footer = {"", EXIT_CODES, "3 if there is nothing to requeue."})
     public static final class Requeue extends SingleQueueCommand {
@@ -196,6 +202,9 @@ public final class QueueCommands {
         @Mixin
         private final ServerOptions server = new ServerOptions();
 
+        @Mixin
+        private final MovedOption moved = new MovedOption();
+
         @Override
         public @Nullable Integer call() throws InterruptedException {
             if (id != null && id < 1) {
@@ -203,8 +212,16 @@ public final class QueueCommands {
                         id + " is not a valid message id: \"queue dead " + queue + "\" lists the ids");
             }
             ClusterClient.checkQueue(queue);
+            if (moved.isSet()) {
+                return new DeadLetterChange(server, new Confirmation(), queue).requeueMoved(id);
+            }
             try (QueueClient client = open(server, "admin")) {
-                return requeue(client);
+                int code = requeue(client);
+                String holder = code == 0 ? null : MovedOption.holder(server.connect(), queue, server.output());
+                if (holder != null) {
+                    server.output().note(MovedOption.hint(queue, holder));
+                }
+                return code;
             }
         }
 

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Requeues or deletes a selection of a queue's dead letters. */
-record DeadLetterChange(ServerOptions server, Confirmation question, String queue) {
+public record DeadLetterChange(ServerOptions server, Confirmation question, String queue) {
     /** Keeps a URL within the limits of common proxies. */
     private static final int IDS_PER_REQUEST = 200;
 
@@ -19,21 +19,30 @@ record DeadLetterChange(ServerOptions server, Confirmation question, String queu
     int byError(@Nullable String requeue, @Nullable String delete) throws InterruptedException {
         checkExclusive(requeue != null, delete != null);
         String error = String.valueOf(delete != null ? delete : requeue);
-        return run(
-                delete != null,
-                "the dead letters with error " + error,
-                List.of("error=" + ClusterClient.encoded(error)));
+        String query = "error=" + ClusterClient.encoded(error);
+        String holder = MovedOption.changeableHolder(server.connect(), queue, server.output());
+        return holder == null
+                ? run(delete != null, "the dead letters with error " + error, List.of(query))
+                : run(
+                        delete != null,
+                        "the dead letters with error " + error + ", also those moved to " + holder + ",",
+                        List.of(query, query + "&" + MovedOption.PARAMETER));
+    }
+
+    /** Requeues one or all of the dead letters in the dead-letter queue. Returns the exit code. */
+    public int requeueMoved(@Nullable Long id) throws InterruptedException {
+        return run(false, "", List.of((id == null ? "all=true" : "ids=" + id) + "&" + MovedOption.PARAMETER));
     }
 
     /** Returns the exit code. */
-    int byIds(List<Long> requeue, List<Long> delete) throws InterruptedException {
+    int byIds(List<Long> requeue, List<Long> delete, boolean moved) throws InterruptedException {
         checkExclusive(!requeue.isEmpty(), !delete.isEmpty());
         List<Long> ids = delete.isEmpty() ? requeue : delete;
         var queries = new ArrayList<String>();
         for (int from = 0; from < ids.size(); from += IDS_PER_REQUEST) {
             queries.add(ids.subList(from, Math.min(ids.size(), from + IDS_PER_REQUEST)).stream()
                     .map(String::valueOf)
-                    .collect(Collectors.joining(",", "ids=", "")));
+                    .collect(Collectors.joining(",", "ids=", moved ? "&" + MovedOption.PARAMETER : "")));
         }
         return run(!delete.isEmpty(), ids.size() + " dead letters", queries);
     }

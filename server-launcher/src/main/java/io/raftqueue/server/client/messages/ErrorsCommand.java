@@ -24,8 +24,9 @@ import picocli.CommandLine.Option;
         name = "errors",
         sortOptions = false,
         customSynopsis = "queue errors QUEUE [--state=STATE | --requeue=ERROR | --delete=ERROR] [OPTIONS]",
-        description = "Count dead letters by error, the most frequent first. Errors that differ only in numbers, ids "
-                + "or stack frames count as one.",
+        description =
+                "Count dead letters by error, the most frequent first, also those in the deadLetterQueue. Errors that differ only in numbers, ids "
+                        + "or stack frames count as one.",
         footer = {
             "",
             "Exit codes: 0 on success; 3 if no message has an error, or this error; 1 on failure; 2 on a usage error."
@@ -65,25 +66,12 @@ public final class ErrorsCommand extends SingleQueueCommand {
 
     private int list() throws InterruptedException {
         String selected = state == null ? "dead" : state;
-        var scan = new Scan(
-                server.connect(), ClusterClient.queue(queue) + "/errors?state=" + ClusterClient.encoded(selected));
+        ClusterClient client = server.connect();
+        String path = ClusterClient.queue(queue) + "/errors?state=" + ClusterClient.encoded(selected);
         Map<String, ObjectNode> groups = new LinkedHashMap<>();
-        long omitted = 0;
-        try {
-            while (scan.hasNext()) {
-                for (JsonNode part : scan.get("").json().path("errors")) {
-                    ObjectNode group = groups.get(part.path("id").asText());
-                    if (group != null) {
-                        merge(group, part);
-                    } else if (groups.size() < MAX_GROUPS) {
-                        groups.put(part.path("id").asText(), (ObjectNode) part);
-                    } else {
-                        omitted += part.path("count").asLong();
-                    }
-                }
-            }
-        } finally {
-            scan.clearProgress();
+        long omitted = count(new Scan(client, path), groups);
+        if (selected.contains("dead") && MovedOption.holder(client, queue, server.output()) != null) {
+            omitted += count(new Scan(client, path + "&" + MovedOption.PARAMETER), groups);
         }
         if (groups.isEmpty()) {
             throw CommandFailure.notFound(
@@ -97,6 +85,32 @@ public final class ErrorsCommand extends SingleQueueCommand {
             server.output().note(omitted + " more messages have other errors than the first " + MAX_GROUPS + " kinds");
         }
         return 0;
+    }
+
+    /** Adds the errors of a scan to the groups. Returns the number of messages for whose groups there was no room. */
+    private static long count(Scan scan, Map<String, ObjectNode> groups) throws InterruptedException {
+        long omitted = 0;
+        try {
+            while (scan.hasNext()) {
+                JsonNode page = scan.get("").json();
+                for (JsonNode part : page.path("errors")) {
+                    ObjectNode group = groups.get(part.path("id").asText());
+                    if (group != null) {
+                        merge(group, part);
+                    } else if (groups.size() < MAX_GROUPS) {
+                        if (page.has("deadLetterQueue")) {
+                            ((ObjectNode) part).set("exampleQueue", page.path("deadLetterQueue"));
+                        }
+                        groups.put(part.path("id").asText(), (ObjectNode) part);
+                    } else {
+                        omitted += part.path("count").asLong();
+                    }
+                }
+            }
+        } finally {
+            scan.clearProgress();
+        }
+        return omitted;
     }
 
     private static void merge(ObjectNode group, JsonNode part) {
@@ -128,7 +142,10 @@ public final class ErrorsCommand extends SingleQueueCommand {
                     group.path("count").asText(),
                     ReceivedMessage.since(group.path("firstDiedAt").asText("")),
                     ReceivedMessage.since(group.path("lastDiedAt").asText("")),
-                    group.path("exampleId").asText(),
+                    group.path("exampleId").asText()
+                            + (group.has("exampleQueue")
+                                    ? " in " + group.path("exampleQueue").asText()
+                                    : ""),
                     Output.escapeControls(group.path("pattern").asText())));
         }
         out.table(List.of("ERROR", "COUNT", "FIRST DIED", "LAST DIED", "EXAMPLE", "TEXT"), rows);

@@ -52,8 +52,8 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
             name = "dead",
             sortOptions = false,
             customSynopsis = {
-                "queue dead QUEUE [--max=N] [--from=ID] [OPTIONS]",
-                "       queue dead QUEUE --requeue=ID,... | --delete=ID,... [OPTIONS]"
+                "queue dead QUEUE [--max=N] [--from=ID] [--moved] [OPTIONS]",
+                "       queue dead QUEUE --requeue=ID,... | --delete=ID,... [--moved] [OPTIONS]"
             },
             description = "Show dead letters and why they failed. Use \"queue requeue\" to redeliver them, and "
                     + "\"queue errors\" to count them by error.",
@@ -72,6 +72,9 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
         private List<Long> delete = List.of();
 
         @Mixin
+        private final MovedOption moved = new MovedOption();
+
+        @Mixin
         private final Confirmation question = new Confirmation();
 
         @Mixin
@@ -84,11 +87,39 @@ public final class PeekCommand extends SingleQueueCommand.WithLimit {
         @Override
         public @Nullable Integer call() throws InterruptedException {
             if (!requeue.isEmpty() || !delete.isEmpty()) {
-                return new DeadLetterChange(server, question, queue).byIds(requeue, delete);
+                return new DeadLetterChange(server, question, queue).byIds(requeue, delete, moved.isSet());
             }
-            return new Pager(server.connect(), queue, "dead").print(server.output(), from, max)
-                    ? 0
-                    : CommandFailure.NOT_FOUND;
+            ClusterClient client = server.connect();
+            Output out = server.output();
+            if (moved.isSet()) {
+                return printMoved(client, out, from) ? 0 : CommandFailure.NOT_FOUND;
+            }
+            boolean any = new Pager(client, queue, "dead").print(out, from, max);
+            String holder = from == 0 ? MovedOption.holder(client, queue, out) : null;
+            if (holder != null) {
+                out.note(MovedOption.hint(queue, holder));
+                any |= !out.isJson() && printMoved(client, out, 0);
+            }
+            return any ? 0 : CommandFailure.NOT_FOUND;
+        }
+
+        private boolean printMoved(ClusterClient client, Output out, long first) throws InterruptedException {
+            checkMax(max, 1);
+            var table = new Pager(client, queue, "dead");
+            var scan = new Scan(
+                    client,
+                    ClusterClient.queue(queue) + "/messages:search?" + MovedOption.PARAMETER + "&from="
+                            + Math.max(1, first));
+            long[] next = {0};
+            int shown = scan.forEachPage(max, page -> {
+                table.print(out, page);
+                next[0] = Pager.after(page);
+            });
+            if (scan.hasNext()) {
+                out.note("there may be more than these " + shown + ": raise --max, or continue with --moved --from="
+                        + next[0]);
+            }
+            return shown > 0;
         }
     }
 

@@ -5,10 +5,14 @@ import io.raftqueue.server.client.ClusterClient;
 import io.raftqueue.server.client.NodeClient;
 import io.raftqueue.server.client.terminal.CommandFailure;
 import io.raftqueue.server.client.terminal.Progress;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the cursor of a scan on the server, and shows its progress. */
 final class Scan {
+    private static final int PAGE_SIZE = 100;
+
     private final ClusterClient client;
     private final String path;
     private final Progress progress = new Progress("messages scanned");
@@ -33,6 +37,24 @@ final class Scan {
     /** Reads the next part. */
     NodeClient.Response get(String parameters) throws InterruptedException {
         return execute(client.get(nextPath() + parameters));
+    }
+
+    /** Passes up to {@code max} matches of a search to the action, in pages that are not empty. Returns their number. */
+    int forEachPage(int max, Consumer<List<ReceivedMessage>> action) throws InterruptedException {
+        int found = 0;
+        try {
+            while (hasNext() && found < max) {
+                List<ReceivedMessage> page = ReceivedMessage.of(get("&limit=" + Math.min(PAGE_SIZE, max - found)));
+                if (!page.isEmpty()) {
+                    clearProgress();
+                    action.accept(page);
+                    found += page.size();
+                }
+            }
+        } finally {
+            clearProgress();
+        }
+        return found;
     }
 
     /** Applies the change to the next part. */

@@ -25,8 +25,6 @@ import picocli.CommandLine.Parameters;
                 + "stops it.",
         footer = {"", "Exit codes: 0 if a message matches; 3 if none does; 1 on failure; 2 on a usage error."})
 public final class SearchCommand extends SingleQueueCommand.WithLimit {
-    private static final int PAGE_SIZE = 100;
-
     @Parameters(
             index = "1",
             arity = "0..1",
@@ -59,6 +57,9 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
     private @Nullable String state;
 
     @Mixin
+    private final MovedOption moved = new MovedOption();
+
+    @Mixin
     private final ServerOptions server = new ServerOptions();
 
     SearchCommand() {
@@ -78,6 +79,10 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
         if ((id == null) == criteria.isEmpty()) {
             throw CommandFailure.usage(
                     "specify either --id, or what to search for: TEXT, --key, --group, --name or --header");
+        }
+        if (id != null && moved.isSet()) {
+            throw CommandFailure.usage(
+                    "an id of the dead-letter queue is looked up there: name that queue, and omit --moved");
         }
         return id != null ? show(server, ClusterClient.queue(queue) + "/messages/" + id) : search(criteria);
     }
@@ -113,29 +118,40 @@ public final class SearchCommand extends SingleQueueCommand.WithLimit {
     }
 
     private int search(String criteria) throws InterruptedException {
-        var scan = new Scan(server.connect(), ClusterClient.queue(queue) + "/messages:search?" + criteria.substring(1));
+        ClusterClient client = server.connect();
         Output out = server.output();
-        int shown = 0;
-        try {
-            while (scan.hasNext() && shown < max) {
-                List<ReceivedMessage> page = ReceivedMessage.of(scan.get("&limit=" + Math.min(PAGE_SIZE, max - shown)));
-                if (!page.isEmpty()) {
-                    scan.clearProgress();
-                    print(out, page, shown == 0);
-                    shown += page.size();
-                }
+        String path = ClusterClient.queue(queue) + "/messages:search?" + criteria.substring(1);
+        String movedPath = path + "&" + MovedOption.PARAMETER;
+        var scan = new Scan(client, moved.isSet() ? movedPath : path);
+        int shown = printMatches(scan, out);
+        long scanned = scan.scanned();
+        boolean includesDead = state == null || state.contains("dead");
+        String holder = !moved.isSet() && includesDead ? MovedOption.holder(client, queue, out) : null;
+        if (holder != null) {
+            out.note(MovedOption.hint(queue, holder));
+            if (!out.isJson()) {
+                var movedScan = new Scan(client, movedPath);
+                shown += printMatches(movedScan, out);
+                scanned += movedScan.scanned();
             }
-        } finally {
-            scan.clearProgress();
         }
         if (shown == 0) {
-            throw CommandFailure.notFound("none of the " + scan.scanned() + " messages searched in " + queue
+            throw CommandFailure.notFound("none of the " + scanned + " messages searched in " + queue
                     + " matches; consumed messages are not kept");
         }
+        return 0;
+    }
+
+    private int printMatches(Scan scan, Output out) throws InterruptedException {
+        boolean[] first = {true};
+        int shown = scan.forEachPage(max, page -> {
+            print(out, page, first[0]);
+            first[0] = false;
+        });
         if (scan.hasNext()) {
             out.note("stopped after " + shown + " matches, and there may be more: raise --max");
         }
-        return 0;
+        return shown;
     }
 
     private static void print(Output out, List<ReceivedMessage> page, boolean withHeader) {

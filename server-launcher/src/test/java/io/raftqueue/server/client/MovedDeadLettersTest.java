@@ -1,0 +1,185 @@
+package io.raftqueue.server.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftqueue.Message;
+import io.raftqueue.RaftQueue;
+import io.raftqueue.SendOptions;
+import io.raftqueue.codec.PayloadCodec;
+import io.raftqueue.server.client.terminal.CommandFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The commands of a queue reach the dead letters that were moved to its dead-letter queue, and no others there. */
+class MovedDeadLettersTest extends ProxiedNodeFixture {
+    private static final Duration WAIT = Duration.ofSeconds(30);
+
+    private final RaftQueue<String> parked = node.queue(name + "-parked", PayloadCodec.string());
+    private final RaftQueue<String> other = node.queue(name + "-other", PayloadCodec.string());
+
+    /** The dead-letter queue then has a1, foreign, b and a2. */
+    @BeforeEach
+    void failInTwoQueues() {
+        parked.configure(settings -> settings);
+        List.of(queue, other).forEach(source -> source.configure(settings -> settings.deadLetterQueue(parked.name())));
+        fail(queue, "a1", "HTTP 503 from host1");
+        fail(other, "foreign", "HTTP 503 from host1");
+        fail(queue, "b", "no customer 7");
+        fail(queue, "a2", "HTTP 503 from host2");
+    }
+
+    private void fail(RaftQueue<String> source, String payload, String error) {
+        long before = parked.size();
+        source.send(payload, SendOptions.none().key(payload));
+        source.leaseAsync(WAIT).join().reject(error);
+        await().pollDelay(Duration.ZERO).atMost(WAIT).until(() -> parked.size() == before + 1);
+    }
+
+    private List<String> parked() {
+        return parked.browse(9).stream().map(Message::payload).toList();
+    }
+
+    private String idOf(String payload) {
+        return parked.browse(9).stream()
+                .filter(message -> message.payload().equals(payload))
+                .map(message -> Long.toString(message.id()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private String mostFrequentError() throws IOException {
+        return new ObjectMapper()
+                .readTree(run("errors", name).lines().get(0))
+                .path("id")
+                .asText();
+    }
+
+    @Test
+    void theyAreReportedGroupedListedAndSearched() {
+        assertThat(run("status").err()).contains("4 dead letters in " + parked.name());
+        assertThat(run("errors", name).lines())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("\"HTTP 503 from #\",\"count\":2", parked.name()),
+                        second -> assertThat(second).contains("\"no customer #\",\"count\":1"));
+        assertThat(run("errors", parked.name(), "--state=ready").out()).contains("\"count\":3");
+        assertThat(run("list", "--json=false").out()).containsPattern(name + " .* up to 3 dead in " + parked.name());
+        assertThat(run("dead", name, "--json=false").out())
+                .contains("a1", "no customer 7", "a2")
+                .doesNotContain("foreign");
+        assertThat(run("dead", name, "--moved", "--from=" + idOf("foreign"), "--max=1")
+                        .lines())
+                .singleElement()
+                .asString()
+                .contains("\"id\":\"" + idOf("b") + "\"", "\"state\":\"dead\"", "\"error\":\"no customer 7\"");
+        assertThat(run("search", name, "host1", "--json=false").out())
+                .contains("a1")
+                .doesNotContain("foreign");
+        assertThat(run("search", name, "host1", "--moved").lines()).hasSize(1);
+    }
+
+    /** A script would take the ids of the dead-letter queue for those of this queue. */
+    @Test
+    void scriptsGetThemOnlyOnRequest() {
+        for (CommandRun run : List.of(run("dead", name), run("search", name, "a1"), run("requeue", name))) {
+            assertThat(run.code()).isEqualTo(CommandFailure.NOT_FOUND);
+            assertThat(run.out()).doesNotContain("a1");
+            assertThat(run.err()).contains("--moved");
+        }
+        assertThat(parked()).hasSize(4);
+    }
+
+    @Test
+    void oneErrorIsRequeuedInOrderAlthoughTheKeysAreKnown() throws IOException {
+        assertThat(run("errors", name, "--requeue=" + mostFrequentError()).out())
+                .contains("\"requeued\":2");
+
+        assertThat(stored()).containsExactly("a1", "a2");
+        assertThat(queue.browse(9)).extracting(Message::headers).containsOnly(Map.of());
+        assertThat(parked()).containsExactly("foreign", "b");
+    }
+
+    @Test
+    void aLostResponseRequeuesNothingTwice() {
+        injectFaults(containing("dead-letters:requeue"), ProxiedNodeFixture::dropResponse);
+
+        run("requeue", name, "--moved");
+        run("requeue", name, "--moved");
+
+        assertThat(stored()).containsExactly("a1", "b", "a2");
+    }
+
+    @Test
+    void aFullQueueLosesNothing() {
+        queue.configure(settings -> settings.maxMessages(2));
+
+        assertThat(run("requeue", name, "--moved").err()).contains("is full");
+
+        assertThat(stored()).containsExactly("a1", "b");
+        assertThat(parked()).containsExactly("foreign", "a2");
+    }
+
+    @Test
+    void theyAreEditedRequeuedAndDeletedById() throws IOException {
+        assertThat(runWithStdin(List.of("x"), "edit", name, idOf("foreign"), "--moved")
+                        .code())
+                .isEqualTo(CommandFailure.NOT_FOUND);
+        assertThat(run("dead", name, "--moved", "--delete=" + idOf("foreign"), "--yes")
+                        .code())
+                .isEqualTo(CommandFailure.NOT_FOUND);
+
+        assertThat(runWithStdin(List.of("fixed"), "edit", name, idOf("b"), "--moved")
+                        .code())
+                .isZero();
+        assertThat(run("requeue", name, idOf("a2"), "--moved").code()).isZero();
+        assertThat(run("errors", name, "--yes", "--delete=" + mostFrequentError())
+                        .out())
+                .contains("\"deleted\":1");
+
+        assertThat(stored()).containsExactly("fixed\n", "a2");
+        assertThat(parked()).containsExactly("foreign");
+    }
+
+    @Test
+    void oneThatIsTooLargeForTheDeadLetterQueueDoesNotBlockTheNext() {
+        parked.configure(settings -> settings.maxBytes(100));
+        queue.send("x".repeat(200));
+        queue.leaseAsync(WAIT).join().reject("no customer 8");
+
+        fail(queue, "small", "no customer 9");
+
+        assertThat(run("errors", name).out()).contains("\"no customer #\",\"count\":3");
+        await().atMost(WAIT).untilAsserted(() -> assertThat(run("status").err()).contains("larger than its maxBytes"));
+    }
+
+    @Test
+    void moreThanFitIntoOneCommandAreRequeuedInOrder() {
+        List<String> large =
+                Stream.of("x", "y", "z").map(text -> text.repeat(100_000)).toList();
+        for (String payload : large) {
+            queue.send(payload);
+            queue.leaseAsync(WAIT).join().reject("no customer 8");
+        }
+        await().atMost(WAIT).until(() -> parked.size() == 7);
+
+        assertThat(run("requeue", name, "--moved").out()).contains("\"requeued\":6");
+
+        assertThat(stored())
+                .startsWith("a1", "b", "a2")
+                .endsWith(large.toArray(String[]::new))
+                .hasSize(6);
+    }
+
+    @AfterEach
+    void deleteQueues() {
+        List.of(queue, other, parked)
+                .forEach(each -> node.deleteQueue(each.name()).join());
+    }
+}
