@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftqueue.Delivery;
 import io.raftqueue.Message;
 import io.raftqueue.MessageTooLargeException;
 import io.raftqueue.NoLeaderException;
@@ -11,9 +12,11 @@ import io.raftqueue.NotAllowedException;
 import io.raftqueue.OutcomeUnknownException;
 import io.raftqueue.RaftQueue;
 import io.raftqueue.RaftQueueClient;
+import io.raftqueue.SendOptions;
 import io.raftqueue.StorageFullException;
 import io.raftqueue.codec.PayloadCodec;
 import io.raftqueue.http.HttpAdapter;
+import io.raftqueue.simulation.FaultProxy;
 import io.raftqueue.simulation.StubServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -154,6 +157,92 @@ class ClientBehindBalancerTest {
         fixture.replica.full(false);
         queue.send("b");
         assertThat(stored()).containsExactly("a", "b");
+    }
+
+    /** Forwards each request twice. The node has space only for the first copy. */
+    private byte[] repeatToFullNode(int connection, byte[] request) throws IOException {
+        fixture.replica.full(false);
+        byte[] unused = forward(connection, request);
+        fixture.replica.full(true);
+        return forward(connection, request);
+    }
+
+    @Test
+    void eachCallOfARepeatedRequestGetsItsOwnResult() {
+        var allWait = new CompletableFuture<Void>();
+        balancer.rule = (connection, request) -> {
+            allWait.join();
+            return repeatToFullNode(connection, request);
+        };
+        CompletableFuture<Long> plain = queue.sendAsync("a");
+        CompletableFuture<List<Long>> batch = queue.sendAllAsync(List.of("b", "c"));
+        CompletableFuture<Long> keyed = queue.sendAsync("d", SendOptions.none().key("k"));
+        var taken = queue.pollAsync(1, Duration.ZERO);
+        CompletableFuture<Long> duplicate =
+                queue.sendAsync("d", SendOptions.none().key("k"));
+        allWait.complete(null);
+
+        assertThat(List.of(plain.join(), keyed.join(), duplicate.join())).containsExactly(1L, 4L, 4L);
+        assertThat(batch.join()).containsExactly(2L, 3L);
+        assertThat(taken.join().messages()).map(Message::payload).containsExactly("a");
+        assertThat(stored()).containsExactly("b", "c", "d");
+    }
+
+    @Test
+    void ackWithSendsThatAFullNodeRejectsOnlyTheSecondTimeSucceeds() throws InterruptedException {
+        RaftQueue<String> mails = client.queue("mails", PayloadCodec.string());
+        queue.send("a");
+        Delivery<String> delivery = queue.lease();
+        fixture.replica.full(true);
+        assertThatThrownBy(() -> delivery.ack(sends -> sends.send(mails, "shipped")))
+                .isInstanceOf(StorageFullException.class);
+        balancer.rule = this::repeatToFullNode;
+
+        assertThat(delivery.ack(sends -> sends.send(mails, "shipped"))).containsExactly(1L);
+    }
+
+    /** The node that gets the second copy has not seen the previous request, and the client's retry is rejected. */
+    @Test
+    void repeatedPipelinedRequestIsNotReportedAsNotApplied() {
+        var firstApplied = new CompletableFuture<Void>();
+        var secondRepeated = new CompletableFuture<Void>();
+        try (var other = new SingleNodeFixture();
+                HttpAdapter otherHttp =
+                        HttpAdapter.builder(other.node).address("localhost:0").start();
+                FaultProxy link = new FaultProxy(balancer.address()).delay(Duration.ofMillis(20));
+                RaftQueueClient distant =
+                        RaftQueueClient.builder().to(link.address()).open()) {
+            balancer.rule = (connection, request) -> {
+                String text = new String(request, StandardCharsets.ISO_8859_1);
+                byte[] response = forward(connection, request);
+                if (text.contains("the first")) {
+                    firstApplied.complete(null);
+                    secondRepeated.join();
+                } else if (text.contains("the second")) {
+                    int attempt = requests.incrementAndGet();
+                    if (attempt == 1) {
+                        response = StubServer.forward(otherHttp.address(), request);
+                        secondRepeated.complete(null);
+                    } else if (attempt == 2) {
+                        response = StubServer.proxyResponse(401);
+                    }
+                }
+                return response;
+            };
+            RaftQueue<String> orders = distant.queue("orders", PayloadCodec.string());
+            var unused = orders.sendAsync("the first");
+            firstApplied.join();
+
+            assertThat(orders.send("the second")).isEqualTo(2);
+        }
+        assertThat(stored()).containsExactly("the first", "the second");
+    }
+
+    @Test
+    void rejectedSendToANewQueueKeepsItsReason() {
+        fixture.replica.full(true);
+
+        assertThatThrownBy(() -> queue.send("a")).isInstanceOf(StorageFullException.class);
     }
 
     @Test

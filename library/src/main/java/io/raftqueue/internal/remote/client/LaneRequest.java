@@ -7,6 +7,7 @@ import io.raftqueue.internal.queue.Command;
 import io.raftqueue.internal.queue.CommandBatch;
 import io.raftqueue.internal.queue.CommandCodec;
 import io.raftqueue.internal.queue.Result;
+import io.raftqueue.internal.queue.SendingCommand;
 import io.raftqueue.internal.remote.ClientFailure;
 import io.raftqueue.internal.remote.ClientRequest;
 import io.raftqueue.internal.remote.CommandChecks;
@@ -51,6 +52,9 @@ final class LaneRequest {
     private final int after;
 
     Stage stage = Stage.FIRST_ATTEMPT;
+
+    /** Whether a node rejected it because it had not seen the previous request. Used on the sending thread. */
+    boolean outOfOrder;
 
     private LaneRequest(
             Clock clock,
@@ -146,8 +150,7 @@ final class LaneRequest {
         List<ClientRequest.Resolve.Position> positions = new ArrayList<>();
         for (int i = 0; i < calls.size(); i++) {
             if (isRejectedByThisNode(reply.response(), i)) {
-                positions.add(new ClientRequest.Resolve.Position(
-                        firstPosition + i, calls.get(i).command.queue()));
+                positions.add(new ClientRequest.Resolve.Position(firstPosition + i, targetQueue(calls.get(i).command)));
             }
         }
         return positions.isEmpty() ? null : new ClientRequest.Resolve(session, request, positions);
@@ -158,8 +161,19 @@ final class LaneRequest {
         return rejection != null
                 && (rejection.kind() == ClientFailure.Kind.STORAGE_FULL
                         || rejection.kind() == ClientFailure.Kind.OVERLOADED)
-                && CommandChecks.role(calls.get(call).command) == ClientRole.SEND
-                && calls.get(call).command.bodies() > 0;
+                && sendsMessages(calls.get(call).command);
+    }
+
+    private static boolean sendsMessages(Command command) {
+        return command instanceof SendingCommand.AckAndSend
+                || (CommandChecks.role(command) == ClientRole.SEND && command.bodies() > 0);
+    }
+
+    /** Returns a queue for which the sender of this command has the role send. */
+    private static String targetQueue(Command command) {
+        return command instanceof SendingCommand.AckAndSend ack
+                ? ack.sends().get(0).queue()
+                : command.queue();
     }
 
     private static @Nullable ClientFailure rejection(ProtocolResponse response, int call) {
@@ -182,9 +196,7 @@ final class LaneRequest {
             if (resolved != null && isRejectedByThisNode(reply.response(), i)) {
                 result = nextResolved < resolved.size() ? resolved.get(nextResolved++) : null;
                 inDoubt = result == null;
-                boolean neverApplied = result instanceof Result.Done
-                        || (result != null && isRefusal(result, Result.Refusal.PASSED_OVER));
-                rejection = inDoubt || neverApplied ? rejection : null;
+                rejection = result == null || showsNeverApplied(result) ? rejection : null;
             }
             if (rejection != null) {
                 call.failFinally(inDoubt ? Server.rejectedOnRetry(rejection.text()) : rejection.exception());
@@ -203,6 +215,13 @@ final class LaneRequest {
                 }
             }
         }
+    }
+
+    /** Whether the position of a send was skipped or holds a no-op, whose result depends on whether its queue exists. */
+    private static boolean showsNeverApplied(Result resolved) {
+        return resolved instanceof Result.Done
+                || isRefusal(resolved, Result.Refusal.NO_SUCH_QUEUE)
+                || isRefusal(resolved, Result.Refusal.PASSED_OVER);
     }
 
     /** Fails the calls of a request that has no response. */

@@ -299,6 +299,9 @@ final class RequestSender {
         if (!awaitOldest(lane, request)) {
             return;
         }
+        if (request.outOfOrder && servers.isProxied()) {
+            markMaybeApplied(request);
+        }
         while (!rollBack(lane, request, outcome)) {
             if (outcome.isFinal() || isStopped() || request.shouldGiveUp()) {
                 finish(lane, request, outcome);
@@ -306,6 +309,20 @@ final class RequestSender {
             }
             request.exchange.backOff(outcome.retryNow ? 0 : servers.backoffNanos(request.exchange.attempts));
             outcome = attempt(lane, request);
+        }
+    }
+
+    /**
+     * A proxy may have sent another copy to the node that had the previous request. That is ruled out only if the
+     * previous request was not applied either, and then both have already been rolled back.
+     */
+    private void markMaybeApplied(LaneRequest request) {
+        lock.lock();
+        try {
+            request.exchange.maybeApplied = true;
+            request.stage = LaneRequest.Stage.ATTEMPTED;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -320,6 +337,7 @@ final class RequestSender {
             retryable = session == LaneSession.State.EXPIRED;
         } catch (AttemptFailure e) {
             if (e.kind == AttemptFailure.Kind.OUT_OF_ORDER) {
+                request.outOfOrder = true;
                 servers.roundTrips.suspendPipelining(clock.nanoTime());
             }
             outcome = new Outcome(

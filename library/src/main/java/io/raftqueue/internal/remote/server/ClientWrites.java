@@ -105,7 +105,7 @@ final class ClientWrites {
             queues.add(command.queue());
             results.add(result);
         }
-        return responses.applied(queues, results, 0);
+        return responses.applied(queues, results, i -> CommandChecks.maxFetchMessages(commands.get(i)) > 0, 0);
     }
 
     /**
@@ -142,7 +142,8 @@ final class ClientWrites {
         }
         var unused = submission.result().whenComplete((leased, failure) -> waiting.end(turn));
         long waitedMillis = TimeUnit.NANOSECONDS.toMillis(submission.submittedAt() - arrivedAt);
-        return responses.applied(List.of(turn.queue), List.of(submission.result()), Math.max(0, waitedMillis));
+        return responses.applied(
+                List.of(turn.queue), List.of(submission.result()), i -> true, Math.max(0, waitedMillis));
     }
 
     /** The session is opened only now, so that idle clients hold none. */
@@ -168,7 +169,11 @@ final class ClientWrites {
                 request.request() == 1
                         ? List.of(open)
                         : List.of(open, noOp(request.session(), request.request(), request.queue())));
-        return responses.applied(List.of(request.queue()), List.of(results.get(results.size() - 1)), 0);
+        return responses.applied(
+                List.of(request.queue()),
+                List.of(results.get(results.size() - 1)),
+                i -> request.role() == ClientRole.RECEIVE,
+                0);
     }
 
     CompletableFuture<ProtocolResponse> resolve(ClientRequest.Resolve request, ClientPermissions permissions) {
@@ -183,18 +188,7 @@ final class ClientWrites {
                     position.index(),
                     new DeliveryCommand.PassTime(position.queue())));
         }
-        // A position may have held a fetch, whose messages this role must not read.
-        List<CompletableFuture<Result>> results = submit(noOps).stream()
-                .map(result -> result.thenApply(ClientWrites::unlessFetch))
-                .toList();
-        return responses.applied(queues, results, 0);
-    }
-
-    private static Result unlessFetch(Result result) {
-        Result first = result.parts().get(0);
-        return first instanceof Result.Taken || first instanceof Result.Leased
-                ? new Result.Refused(Result.Refusal.REQUEST_OVER)
-                : result;
+        return responses.applied(queues, submit(noOps), i -> false, 0);
     }
 
     private static Command noOp(long session, long request, String queue) {

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds a node's responses to clients. Thread-safe. */
@@ -90,15 +91,20 @@ final class Responses {
      * Completes when all commands have, with their results and the messages that they fetched.
      *
      * @param queues the queue of each command
+     * @param mayFetch whether the command at an index was authorized to fetch. Any command gets the cached result of
+     *     its position in the session, which may be that of a fetch
      * @param waitedMillis see {@link ProtocolResponse#waitedMillis}
      */
     CompletableFuture<ProtocolResponse> applied(
-            List<String> queues, List<CompletableFuture<Result>> commands, long waitedMillis) {
+            List<String> queues, List<CompletableFuture<Result>> commands, IntPredicate mayFetch, long waitedMillis) {
         var outcomes = new Outcomes(commands.size());
         for (int i = 0; i < commands.size(); i++) {
             int position = i;
-            var unused =
-                    commands.get(i).whenComplete((result, failure) -> outcomes.complete(position, result, failure));
+            var unused = commands.get(i)
+                    .whenComplete((result, failure) -> outcomes.complete(
+                            position,
+                            result == null || mayFetch.test(position) ? result : unlessFetch(result),
+                            failure));
         }
         return outcomes.all.thenCompose(done -> {
             FetchedBodies cached = read(queues, outcomes, false);
@@ -109,6 +115,13 @@ final class Responses {
                                     .handle((released, failure) ->
                                             applied(queues, outcomes, read.bodies, waitedMillis)));
         });
+    }
+
+    private static Result unlessFetch(Result result) {
+        Result first = result.parts().get(0);
+        return first instanceof Result.Taken || first instanceof Result.Leased
+                ? new Result.Refused(Result.Refusal.REQUEST_OVER)
+                : result;
     }
 
     /** The outcomes of a request's commands, which complete in any order. */
