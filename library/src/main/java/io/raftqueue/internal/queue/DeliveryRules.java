@@ -343,6 +343,9 @@ final class DeliveryRules {
     }
 
     private void deliver(QueueData queue, TrackedMessage message) {
+        if (message.runEnd > message.id) {
+            fenceExpiredAfter(queue, message);
+        }
         if (message.entry > 0) {
             message.redelivered = true;
             queue.counters.redelivered += message.released ? 0 : 1;
@@ -353,6 +356,16 @@ final class DeliveryRules {
         message.fenced = false;
         message.runEnd = 0;
         message.holder = node;
+    }
+
+    /** A late ack for the rest of an expired run would leave the repeated message as the last one to be handled. */
+    private static void fenceExpiredAfter(QueueData queue, TrackedMessage repeated) {
+        for (TrackedMessage message : LeasedRuns.after(queue, repeated.id, repeated.entry, repeated.runEnd)) {
+            if (message.state != StoredState.LEASED) {
+                message.fence();
+                queue.tracked.update(message);
+            }
+        }
     }
 
     Result ack(QueueData queue, DeliveryCommand.Ack ack) {

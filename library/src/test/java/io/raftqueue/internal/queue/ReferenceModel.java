@@ -1406,6 +1406,14 @@ final class ReferenceModel {
                 run -> {
                     for (Message message : run) {
                         queue.redelivered += message.entry > 0 && !message.released ? 1 : 0;
+                        for (Message later : message.run) {
+                            if (message.receiptValid
+                                    && later.id > message.id
+                                    && later.run == message.run
+                                    && later.state != StoredState.LEASED) {
+                                later.receiptValid = false;
+                            }
+                        }
                         message.released = false;
                         message.run = List.of();
                         message.state = StoredState.LEASED;
