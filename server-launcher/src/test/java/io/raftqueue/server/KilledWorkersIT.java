@@ -49,7 +49,7 @@ class KilledWorkersIT {
     private int keys;
 
     /**
-     * @param leases the total number of leases of the sent messages
+     * @param leases the number of leases of the sent messages that were not released
      */
     private record Round(List<Long> sent, long leases) {}
 

@@ -19,8 +19,7 @@ import java.util.TreeMap;
  *
  * <p>A message may be leased for a worker that is killed before it gets the response. The node then releases the
  * message: it returns to its old position, that delivery does not count, and later messages may have been delivered in
- * the meantime. So first deliveries may be late, but no more of them than were released, and no more than killed
- * workers had requested.
+ * the meantime. So first deliveries may be late, but no more of them than killed workers had requested.
  */
 final class WorkerJournals {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -69,13 +68,13 @@ final class WorkerJournals {
      * Returns the violations in the deliveries of the given messages, none of which is still in the queue.
      *
      * @param sent the message ids, in send order
-     * @param leases the total number of leases of these messages
+     * @param leases the number of leases of these messages that were not released
      * @param unanswered the maximum number of lease requests that killed workers had in flight
      */
     List<String> violations(List<Long> sent, long leases, int unanswered) {
         List<String> violations = new ArrayList<>();
         List<Long> late = new ArrayList<>();
-        long released = leases;
+        long counted = 0;
         long nextLeased = Long.MAX_VALUE;
         for (int i = sent.size() - 1; i >= 0; i--) {
             long id = sent.get(i);
@@ -85,7 +84,7 @@ final class WorkerJournals {
                 continue;
             }
             Delivery last = all.lastEntry().getValue();
-            released -= last.count;
+            counted += last.count;
             if (last.ackStatus != NO_RESPONSE && last.ackStatus != 204) {
                 violations.add("lost: no worker acknowledged message " + id + ": " + all);
             }
@@ -99,13 +98,12 @@ final class WorkerJournals {
                 nextLeased = Math.min(nextLeased, all.firstKey());
             }
         }
-        if (late.size() > released) {
-            violations.add(
-                    "order: messages " + late + " came after later ones, and only " + released + " were released");
-        }
-        if (released > unanswered + failed) {
-            violations.add("order: " + released + " messages were released, but killed workers had requested only "
+        if (late.size() > unanswered + failed) {
+            violations.add("order: messages " + late + " came after later ones, but killed workers had requested only "
                     + unanswered);
+        }
+        if (counted != leases) {
+            violations.add("counts: the queue reports " + leases + " deliveries, and the messages " + counted);
         }
         return violations;
     }

@@ -36,23 +36,23 @@ class WorkerJournalsTest {
         journals.add(2, 1, 11, ACKED);
         journals.add(1, 1, 12, ACKED);
         journals.add(3, 1, 13, ACKED);
-        assertThat(violations(4)).isEmpty();
+        assertThat(violations(3)).isEmpty();
     }
 
     @Test
-    void rejectsLateFirstDeliveryOfNeverLeasedMessage() {
-        journals.add(2, 1, 11, ACKED);
+    void rejectsMoreLateFirstDeliveriesThanKilledWorkersRequested() {
+        journals.add(3, 1, 11, ACKED);
         journals.add(1, 1, 12, ACKED);
-        journals.add(3, 1, 13, ACKED);
-        assertViolation(3, "order: messages [1] came after later ones");
+        journals.add(2, 1, 13, ACKED);
+        assertViolation(3, "order: messages [2, 1] came after later ones");
     }
 
     @Test
-    void rejectsMoreReleasesThanKilledWorkersRequested() {
+    void rejectsRedeliveriesThatNoMessageShows() {
         journals.add(1, 1, 10, ACKED);
         journals.add(2, 1, 11, ACKED);
         journals.add(3, 1, 12, ACKED);
-        assertViolation(5, "order: 2 messages were released");
+        assertViolation(5, "counts: the queue reports 5");
     }
 
     @Test

@@ -250,7 +250,7 @@ class QueueListenerTest {
 
         application
                 .getBean(RaftNode.class)
-                .queue("orders", String.class)
+                .queue("orders", PayloadCodec.string())
                 .sendAll(List.of("a", "b", "c"), payload -> SendOptions.none().group("g"));
 
         assertThat(application.getBean(Pipelined.class).received.take()).containsExactly("a", "b", "c");
