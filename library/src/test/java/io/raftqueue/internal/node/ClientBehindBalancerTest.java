@@ -41,6 +41,9 @@ class ClientBehindBalancerTest {
     /** The end of the headers, the version, no cluster id, and the type of a request that waits for messages. */
     static final String AWAIT = "\r\n\r\n\2\0\6";
 
+    /** The same for a request with commands. */
+    private static final String APPLY = "\r\n\r\n\2\0\1";
+
     private final SingleNodeFixture fixture = new SingleNodeFixture();
     private final HttpAdapter http =
             HttpAdapter.builder(fixture.node).address("localhost:0").start();
@@ -159,12 +162,17 @@ class ClientBehindBalancerTest {
         assertThat(stored()).containsExactly("a", "b");
     }
 
-    /** Forwards each request twice. The node has space only for the first copy. */
+    /** Forwards each write twice. The node has space only for the first copy, whatever other requests pass meanwhile. */
     private byte[] repeatToFullNode(int connection, byte[] request) throws IOException {
-        fixture.replica.full(false);
-        byte[] unused = forward(connection, request);
-        fixture.replica.full(true);
-        return forward(connection, request);
+        if (!new String(request, StandardCharsets.ISO_8859_1).contains(APPLY)) {
+            return forward(connection, request);
+        }
+        synchronized (this) {
+            fixture.replica.full(false);
+            byte[] unused = forward(connection, request);
+            fixture.replica.full(true);
+            return forward(connection, request);
+        }
     }
 
     @Test
